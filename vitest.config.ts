@@ -8,8 +8,8 @@ import { writerThreadPlugin } from './tools/suite/writer-thread-plugin.js';
 
 /** They use `dist/` as a user's project does, and read what a user would see. */
 const BUILT_TESTS = ['{runner,tools/manual}/**/*.command.test.ts', 'examples/**/*.test.ts'];
-/** Programs and stored samples of the releases. CI runs them against the packed package. */
-const RELEASE_TESTS = ['runner/compatibility/*.command.test.ts'];
+/** Stored samples of the releases. CI runs them against the packed package. */
+const RELEASE_TESTS = ['runner/stored/*.command.test.ts'];
 /** It replaces `dist/`, so it runs after all others. */
 const BENCH_TEST = 'bench/benches.command.test.ts';
 /** They use real sockets, threads and timers, which must not outlast their test in a process that goes on to simulate. */

@@ -13,7 +13,7 @@ const COMMANDS = [
   { name: 'run of counter.sim.ts', command: 'run --scenario examples/counter/counter.sim.ts --seed 1', msMax: 400 },
   { name: 'run of wal-recovery', command: 'run --scenario wal-recovery --seed 1', msMax: 400 },
 ];
-/** From 1000 seeds on, the default storm of 0.5.0 has further runs for the effects of faults. */
+/** From 1000 seeds on, a storm may have further runs for the effects of faults. */
 const SEEDS = 999;
 
 const commandMs = (checkout: string, command: string): number => nodeCpuMs(checkout, [CLI, ...command.split(' ')]);

@@ -114,7 +114,6 @@ import { providerRulesAreKept } from './requests/provider-rules-are-kept.js';
 import { requestsFollowTheModel } from './requests/requests-follow-the-model.js';
 import { settingsAreKept } from './settings/settings-are-kept.js';
 import { alarmsMatchTroubles } from './alarms/alarms-match-troubles.js';
-import { withMerged } from './merged.js';
 import { assertionsHold } from './safety/assertions-hold.js';
 
 const all: readonly Invariant[] = [
@@ -228,4 +227,4 @@ const all: readonly Invariant[] = [
 ];
 
 /** A scenario uses only some subsystems, so the invariants of the others get no events. */
-export const invariants: readonly Invariant[] = all.map((invariant) => ({ ...withMerged(invariant), allowsNoEvents: true }));
+export const invariants: readonly Invariant[] = all.map((invariant) => ({ ...invariant, allowsNoEvents: true }));

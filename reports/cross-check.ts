@@ -5,10 +5,9 @@ import { counted, grouped } from './text.js';
 /**
  * - `confirmed`: TLC has followed every step that the run compared with the spec, and the invariants of the spec hold on the way.
  * - `rejected`: TLC objects to a run that has failed, for that reason or for another one.
- * - `disagrees`: in a storm from before 0.9.0, TLC objects to a run that has passed, or accepts steps that the simulator has rejected.
  * - `undecided`: TLC gave no verdict on some steps.
  */
-export const CROSS_CHECK_RESULTS = ['confirmed', 'rejected', 'disagrees', 'undecided'] as const;
+export const CROSS_CHECK_RESULTS = ['confirmed', 'rejected', 'undecided'] as const;
 
 export interface SpecCrossCheck {
   readonly module: string;
@@ -54,7 +53,7 @@ export interface StormCrossCheck {
   readonly version: string;
   /** Absent if there are none. */
   readonly followed?: FollowedRuns | undefined;
-  /** The time for TLC after the storm's own `wallMs`. Absent before 0.7.0, and 0 since 0.9.0. */
+  /** The time for TLC after the storm's own `wallMs`. It is 0 if TLC ran beside the seeds. */
   readonly wallMs?: number | undefined;
   /** The sample for the other specs. */
   readonly runs: readonly SampledRun[];

@@ -2,13 +2,12 @@
 import { isAbsenceKind } from '../src/core/absence-kinds.js';
 import { PLANNED_NEEDS, isPlannedNeed } from '../src/core/planned-needs.js';
 import { EFFECT_WORDS, isFaultEffect, OUTAGES, severityOf } from '../src/core/fault-effects.js';
-import { groupedBy } from '../src/core/grouped-by.js';
-import type { Caveat, Seed, Verdict } from '../src/core/run.js';
+import type { Seed, Verdict } from '../src/core/run.js';
 import { groupTitle } from './group-title.js';
 import { counted } from './text.js';
 
 export interface FailureRuns {
-  /** What the smallest run reported, with its numbers and ids. Absent in the results of earlier versions. */
+  /** What the smallest run reported, with its numbers and ids. Absent if it was not recorded. */
   readonly message?: string;
   readonly count: number;
   /** That of the smallest run. */
@@ -37,12 +36,10 @@ export interface FailureCause extends FailureRuns {
   readonly faults: readonly string[];
   /** The team's reason. */
   readonly accepted?: string;
-  /** The id that has accepted them. It differs from `id` if an earlier release has made it. */
+  /** The id that has accepted them. It differs from `id` if it comes from their message. */
   readonly acceptedAs?: string;
   /** How many of the accepted runs did not go on to their later checks. */
   readonly cutShort?: number;
-  /** `acceptedAs` is an id of 0.7.0, which names only the place. */
-  readonly isLoose?: true;
 }
 
 /** Failures of one kind: the same system, check and place. */
@@ -203,15 +200,3 @@ export const causeLines = (group: ListedGroup): readonly string[] => [
   ...(group.kind.place === undefined ? [] : [`at ${group.kind.place.join(', called from ')}`]),
   ...needLines(group),
 ];
-
-/** An id of 0.6.0 names the form of a message, which several checks may have. */
-export function sharedIdCaveats(kinds: readonly FailureGroup[]): readonly (Caveat & { readonly runs: number })[] {
-  const accepted = kinds.flatMap(({ causes = [], place }) => (place === undefined ? [] : causes.filter((cause) => !isOpen(cause))));
-  return [...groupedBy(accepted, ({ acceptedAs = '' }) => acceptedAs)]
-    .filter(([, causes]) => causes.length > 1 || causes.some(({ isLoose }) => isLoose))
-    .map(([id, causes]) => ({
-      id: `shared-id/${id}`,
-      text: `The accepted id ${id} covers ${causes.some(({ isLoose }) => isLoose) ? 'several checks, or every message of one' : `${causes.length} places`}. Replace it with those that you accept: ${causes.map((one) => one.id).join(', ')}`,
-      runs: Math.max(...causes.map(({ count }) => count), new Set(causes.flatMap(({ seeds }) => seeds)).size),
-    }));
-}

@@ -40,7 +40,7 @@ export const json: RunReporter = {
       ...(explanation === undefined ? {} : { explained: explanation }),
       ...(run.caveats === undefined ? {} : { caveats: run.caveats }),
       ...(run.versions === undefined ? {} : { versions: run.versions }),
-      violations: run.violations.map((violation) => ({ ...violation, formerSeen: undefined, formerReason: undefined })),
+      violations: run.violations.map((violation) => ({ ...violation, seenInIds: undefined })),
       ...(specState === undefined ? {} : { specState }),
       pending: run.pending,
       ...(run.waiting === undefined ? {} : { waiting: run.waiting }),

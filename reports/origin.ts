@@ -7,7 +7,7 @@ export interface Origin {
   readonly commit?: string | undefined;
   /** Tracked files differed from that commit. */
   readonly modified?: true | undefined;
-  /** The version of Node, such as `24.12.0`. Like the next two, it is absent in what 0.6.0 has stored. */
+  /** The version of Node, such as `24.12.0`. Like the next two, it is absent if it was not recorded. */
   readonly node?: string | undefined;
   /** As in `process.platform`. */
   readonly platform?: string | undefined;
@@ -29,7 +29,7 @@ const PARTS: readonly ((origin: Origin) => string | undefined)[] = [
   ({ platform, arch }) => platform && `${platform} ${arch}`,
 ];
 
-/** Such as `kelpie-dst 0.7.0, commit 959c4da4e1f0 with changes, Node 24.12.0, linux x64`. */
+/** Such as `kelpie-dst 1.2.3, commit 959c4da4e1f0 with changes, Node 24.12.0, linux x64`. */
 export const originText = (origin: Origin): string => PARTS.flatMap((part) => part(origin) ?? []).join(', ');
 
 /** Such as `Node 24.12.0 instead of Node 26.1.0`, for each part that both name. */
@@ -41,6 +41,6 @@ export function originDifferences(before: Origin, now: Origin): readonly string[
   });
 }
 
-/** Like `originText`, for stored data, which has had an origin since 0.6.0. */
+/** Like `originText`, for stored data, which may have none. */
 export const storedOriginText = (origin: Origin | undefined): string =>
-  origin === undefined ? 'kelpie-dst 0.5.0 or earlier' : originText(origin);
+  origin === undefined ? 'an earlier version of kelpie-dst' : originText(origin);

@@ -5,12 +5,9 @@ import { counted, grouped } from './text.js';
 
 const SPECS_MAX = 3;
 
-export const countedInvariants = ({ invariants }: StormChecks): StormChecks['invariants'] =>
-  invariants.filter(({ isFormerName }) => isFormerName !== true);
-
 /** `104 hold, 1 violated, 13 had nothing to check in any run`. Undefined without invariants. */
 export function stormInvariantsText(checks: StormChecks): string | undefined {
-  const invariants = countedInvariants(checks);
+  const { invariants } = checks;
   if (invariants.length === 0) return undefined;
   const violated = invariants.filter(({ runsViolated }) => runsViolated > 0).length;
   const unexercised = invariants.filter(({ runsExercised }) => runsExercised === 0).length;

@@ -3,7 +3,6 @@
  * so new ones may be added, but none may change.
  */
 import type { Caveat, Profile, Seed } from '../src/core/run.js';
-import { wasSerialized } from '../src/core/serialized.js';
 import type { CodeCoverage } from './code-coverage.js';
 import type { CheckedSpec } from './overview/overview.js';
 import { specsOf, type StormCrossCheck, whyUnconfirmed } from './cross-check.js';
@@ -28,8 +27,6 @@ export interface InvariantFigures {
   readonly statement?: string;
   /** `Module!Operator` of the spec that states the same. */
   readonly spec?: string;
-  /** It only repeats the result of another invariant, so it is not counted. */
-  readonly isFormerName?: true;
   readonly runsExercised: number;
   /** Runs in which it was the first that was violated. */
   readonly runsViolated: number;
@@ -45,7 +42,7 @@ export interface SpecSteps extends Pick<CheckedSpec, 'realValues'> {
 }
 
 export interface StormChecks {
-  /** Runs that recorded what they checked. Those of versions before 0.5.0 did not. */
+  /** Runs that recorded what they checked. */
   readonly runs: number;
   readonly invariants: readonly InvariantFigures[];
   /** In the order of their ranks. */
@@ -103,7 +100,7 @@ export interface Untried {
 }
 
 export interface StormReport {
-  /** What its seeds belong to. Absent if the storm began before 0.6.0. */
+  /** What its seeds belong to. Absent if it was not recorded. */
   readonly origin?: Origin;
   /** With --coverage only. */
   readonly codeCoverage?: CodeCoverage;
@@ -152,7 +149,7 @@ export interface StormReport {
   readonly neverReached: readonly string[];
   /** How runs differed from the real system, each with the number of such runs. Absent if none did. */
   readonly caveats?: readonly (Caveat & { readonly runs: number })[];
-  /** Absent for scenarios without knobs and means, and for results of version 0.1.0. */
+  /** Absent for scenarios without knobs and means, and if the results do not say. */
   readonly untried?: Untried;
   /** Runs that branched from an earlier one. Absent without `--guided`. */
   readonly guidedRuns?: number;
@@ -226,7 +223,9 @@ export function whyUndecided(storm: StormReport): string | undefined {
   const { missingShards, seeds, stopped, notRun } = storm;
   if (missingShards !== undefined) return `No results of shard ${missingShards.join(', ')}: name the directories of all shards.`;
   if (seeds === 0) return 'No run has finished, so nothing was tested.';
-  if (wasSerialized(storm.caveats)) return 'Transactions of postgres() could not overlap, so their races were not tested.';
+  // Stored results may have this caveat.
+  if (storm.caveats?.some(({ id }) => id === 'postgres/serialized-transactions') === true)
+    return 'Transactions of postgres() could not overlap, so their races were not tested.';
   if (storm.undecided !== undefined) return `TLC gave no verdict on ${counted(storm.undecided, 'run')}.`;
   const hasNoSample = storm.tlc?.followed !== undefined && storm.tlc.runs.length === 0;
   const unconfirmed = storm.tlc === undefined || hasNoSample ? undefined : whyUnconfirmed(specsOf(storm.tlc));

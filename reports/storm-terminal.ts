@@ -19,7 +19,7 @@ import {
   type Untried,
   whyUndecided,
 } from './storm-report.js';
-import { countedInvariants, stormInvariantsText, stormStepsText } from './storm-checks.js';
+import { stormInvariantsText, stormStepsText } from './storm-checks.js';
 import { joinedCaveats } from './caveat-lines.js';
 import type { TerminalOptions } from './terminal.js';
 import { counted, folded, grouped, printable } from './text.js';
@@ -247,9 +247,7 @@ function briefFigures(storm: StormReport): (readonly [string, string])[] {
 
 /** @param hasTlc its line then counts the steps */
 function checkLines(checks: StormChecks, hasTlc: boolean): (readonly [string, string])[] {
-  const unexercised = countedInvariants(checks)
-    .filter(({ runsExercised }) => runsExercised === 0)
-    .map(({ id }) => id);
+  const unexercised = checks.invariants.filter(({ runsExercised }) => runsExercised === 0).map(({ id }) => id);
   const invariants = stormInvariantsText(checks);
   const steps = hasTlc ? undefined : stormStepsText(checks);
   return [

@@ -96,7 +96,7 @@ export interface AppliedCommit {
   readonly writes: readonly ActorWrite[];
 }
 
-/** Undefined for any other event, and in a trace from before 0.8.0. */
+/** Undefined for any other event, and in a trace without witnesses. */
 export function appliedCommitOf({ node, body, details }: TraceEvent): AppliedCommit | undefined {
   const writes = details?.['actors'] as readonly ActorWrite[] | undefined;
   const { node: sender = node, version = 0 } = body as { readonly node?: NodeId; readonly version?: number };

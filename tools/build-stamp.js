@@ -6,7 +6,7 @@ import { join } from 'node:path';
 const STAMP = 'build-stamp.txt';
 /** Each command compares these files: see `runner/files/current-build.ts`. */
 const SOURCE_LIST = 'build-sources.json';
-const NOT_IN_COMMANDS = /^bench\b|^runner.compatibility\b|[/\\]fixtures[/\\]|\.md$/;
+const NOT_IN_COMMANDS = /^bench\b|[/\\]fixtures[/\\]|\.md$/;
 const SOURCES = ['src', 'faults', 'scenarios', 'invariants', 'specs', 'runner', 'reports', 'tools', 'bench'];
 const SETTINGS = /^(?:package(?:-lock)?|tsconfig.*)\.json$/;
 const NOT_BUILT = /\.test(?:-d)?\.ts$/;

@@ -94,7 +94,6 @@ export const LAYERS: readonly Layer[] = [
   ofRunner('testing/'),
   ofRunner('init/'),
   ofRunner('commands/', 'cli.ts'),
-  ofRunner('compatibility/'),
   { path: 'runner/entries/', imports: EVERYTHING },
   { path: 'runner/real-node/', imports: EVERYTHING },
   { path: 'runner/kelpie-node.ts', imports: EVERYTHING },

@@ -1,7 +1,7 @@
 /**
  * `npm run check -- packed`: installs the packed package into an empty project, as its users do, and tries there what the documents show. Every
  * `ts` block that imports the package and every example of the reference must compile in a strict project, and the first test of the guide to
- * test runners must print what the page says. The programs and stored samples of each release must still work with it.
+ * test runners must print what the page says. The stored samples of each release must open with it.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -21,7 +21,7 @@ const { devDependencies, exports } = JSON.parse(readFileSync(join(root, 'package
 };
 const TEST_GUIDE = 'docs/simulations/test-runners.md';
 const PACKAGES = ['vitest', 'typescript', '@types/node', 'pg', '@types/pg', 'ioredis', '@electric-sql/pglite'];
-/** The cases of 0.4.0 have a server's responses to exactly the commands that these versions send. */
+/** Stored cases have a server's responses to exactly the commands that these versions send. */
 const RECORDED_DRIVERS = ['mysql2@3.27.0', 'mongodb@7.9.1'];
 const TSCONFIG = {
   compilerOptions: {

@@ -20,7 +20,6 @@ const CHECKS = {
   drills: ['30 seeds of each drill pass', tool('drill-check')],
   answers: ['falsified responses are still noticed', `${tool('answers/answers')} --gate`],
   packed: ['the packed package opens what each release has stored', tool('packed-check')],
-  previous: ["the previous release's tests and commands", tool('previous-release/previous-release')],
   causes: ['the report of each known bug shows a step of it', tool('cause-check')],
   invariants: ['each aimed mutant is found by its invariant alone', tool('mutants/aimed/aimed')],
 };

@@ -14,9 +14,6 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
-        with:
-          # The tests of the previous release come from the history.
-          fetch-depth: 0
       - uses: actions/setup-node@v7
         with:
           node-version: 26

@@ -31,7 +31,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          # The tests of the previous release come from the history.
+          # The part `upgrades` builds the previous release from the history.
           fetch-depth: 0
       - uses: actions/setup-node@v7
         with:

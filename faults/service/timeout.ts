@@ -1,11 +1,9 @@
 /** The service does not answer in time. The caller cannot know whether it acted on the request. */
 import { judging } from '../../src/core/fault.js';
 import type { Silence } from '../../src/core/seams.js';
-import { callers, type Field, hits, LONG_EPISODE, oneOf, parameters, rate } from '../parameters.js';
+import { callers, hits, LONG_EPISODE, oneOf, parameters, rate } from '../parameters.js';
 
-const anySilence = oneOf<Silence>('closes', 'before-response', 'within-response');
-/** The cases of 0.3.0 lack it, and close the connection. */
-const silence: Field<Silence> = { ...anySilence, check: (value) => anySilence.check(value === undefined ? 'closes' : value) };
+const silence = oneOf<Silence>('closes', 'before-response', 'within-response');
 
 export const timeout = judging('service', {
   id: 'service/timeout',

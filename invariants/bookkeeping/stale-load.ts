@@ -11,5 +11,5 @@ interface Load {
 /** @param missed the event that shows the newer state. */
 export function staleLoad(event: TraceEvent, { actor, stateVersion }: Load, expected: string, missed: number): ViolationDetails {
   const seen = `${event.node} loaded ${actor} with ${counted(stateVersion, 'commit')}`;
-  return { ...violationAt(event, expected, seen, undefined, [missed]), formerSeen: `it finds ${stateVersion}` };
+  return { ...violationAt(event, expected, seen, undefined, [missed]), seenInIds: `it finds ${stateVersion}` };
 }

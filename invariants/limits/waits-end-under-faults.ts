@@ -96,7 +96,7 @@ class WaitsEndUnderFaultsChecker implements Checker {
     const before = this.#begun.of(event).get(key);
     const answer = before === undefined ? undefined : bodyOf(before);
     const { min, max } = PEER_PAUSE;
-    // Up to 0.7.0, no event shows the header, and the longest pause limits it.
+    // Where no event shows the header, the longest pause limits it.
     const mayHaveHeader = answer?.type === 'peer.answer' && answer.outcome.startsWith('status-');
     const askedMicros = answer?.type === 'peer.wait' ? answer.askedMicros : 0;
     const value = mayHaveHeader ? max : askedMicros + Math.min(max, min * 2 ** (attempt - 2));

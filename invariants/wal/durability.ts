@@ -24,6 +24,6 @@ function judge(event: TraceEvent, log: WalLog, count: Count): ViolationDetails |
   const missing = [...log.entries.values()].slice(body.entries).map((entry) => entry.event);
   return {
     ...violationAt(event, `${event.node} recovers every acknowledged entry`, seen, undefined, missing),
-    formerSeen: `it finds ${body.entries}`,
+    seenInIds: `it finds ${body.entries}`,
   };
 }

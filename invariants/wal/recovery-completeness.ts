@@ -25,7 +25,7 @@ export const recoveryCompleteness: CountingInvariant<EventBody> = {
         const seen = `${late.node} replayed ${late.taken.size} of ${late.pending} pending entries, and none after time ${late.dueSince} us`;
         return {
           ...violationAt(event, expected, seen, [late.node], [late.event]),
-          formerSeen: `it took up ${late.taken.size}, and none since ${late.dueSince} us`,
+          seenInIds: `it took up ${late.taken.size}, and none since ${late.dueSince} us`,
         };
       },
     };

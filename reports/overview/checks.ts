@@ -7,16 +7,10 @@ import type { CheckedInvariant, CheckedSpec, Checks } from './overview.js';
 /** Reports the failures of the checks that a simulation states. Those are listed in its place. */
 export const STATED_CHECKS = 'stated-checks';
 
-type Judged = Pick<Run, 'judgements' | 'unexercised' | 'formerNames' | 'statedChecks' | 'violations'>;
+type Judged = Pick<Run, 'judgements' | 'unexercised' | 'statedChecks' | 'violations'>;
 
 /** The result of each invariant of the run, and of each check that it stated. */
-export function resultsOf({
-  judgements,
-  unexercised = [],
-  formerNames = [],
-  statedChecks = {},
-  violations,
-}: Judged): readonly CheckedInvariant[] {
+export function resultsOf({ judgements, unexercised = [], statedChecks = {}, violations }: Judged): readonly CheckedInvariant[] {
   const violated = new Set(violations.map(({ invariant }) => invariant));
   const given = Object.entries(judgements)
     .filter(([id]) => id !== STATED_CHECKS)
@@ -24,7 +18,6 @@ export function resultsOf({
       ([id, judgement]): CheckedInvariant => ({
         id,
         result: unexercised.includes(id) ? 'unexercised' : judgement,
-        ...(formerNames.includes(id) && { isFormerName: true }),
       }),
     );
   const stated = Object.entries(statedChecks).map(([id, times]): CheckedInvariant => {

@@ -60,8 +60,6 @@ export interface CheckedInvariant {
   readonly result: 'holds' | 'violated' | 'unexercised' | 'unknown';
   /** For a check that a simulation states, how often it held. */
   readonly times?: number;
-  /** It only repeats the result of another invariant, so it is not counted. */
-  readonly isFormerName?: true;
 }
 
 export interface CheckedSpec {

@@ -32,7 +32,7 @@ export function kindsText({ kinds }: Operations): string {
 }
 
 export const having = (invariants: readonly CheckedInvariant[], result: CheckedInvariant['result']): readonly CheckedInvariant[] =>
-  invariants.filter((one) => one.result === result && one.isFormerName !== true);
+  invariants.filter((one) => one.result === result);
 
 const allInvariants = ({ specs, invariants }: Checks): readonly CheckedInvariant[] => [
   ...specs.flatMap((spec) => spec.invariants),

@@ -1,6 +1,6 @@
 /** The invariants on the page of a storm, by their specs, each with the runs that exercised it, and the runs that TLC has checked. */
 import type { StormCrossCheck } from '../cross-check.js';
-import { countedInvariants, stormInvariantsText } from '../storm-checks.js';
+import { stormInvariantsText } from '../storm-checks.js';
 import type { InvariantFigures, StormChecks, StormReport } from '../storm-report.js';
 import { counted, grouped } from '../text.js';
 import { bar, code, number, section, table, text } from './storm-markup.js';
@@ -51,7 +51,7 @@ export function checksSection(checks: StormChecks, namesScenarios: boolean): str
       text(seed),
     ];
   };
-  const groups = groupsOf({ ...checks, invariants: countedInvariants(checks) }).map(({ title, note, invariants }, _, all) => {
+  const groups = groupsOf(checks).map(({ title, note, invariants }, _, all) => {
     const isOpen = all.length <= OPEN_GROUPS || invariants.some(({ runsViolated }) => runsViolated > 0);
     const figures = [stormInvariantsText({ ...checks, invariants }) ?? '', note].filter((part) => part !== '').join('; ');
     const rows =
@@ -81,7 +81,7 @@ function leastOf(kind: string, all: readonly Checked[], whole: number): readonly
 
 /** Where a pass says least. Empty if every run has checked everything. */
 export function leastCheckedSection({ checks, sometimes, faults, seeds }: StormReport): string {
-  const invariants = (checks === undefined ? [] : countedInvariants(checks)).map(({ id, runsExercised }) => ({
+  const invariants = (checks?.invariants ?? []).map(({ id, runsExercised }) => ({
     name: id,
     runs: runsExercised,
   }));

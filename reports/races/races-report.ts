@@ -9,7 +9,7 @@ export interface RaceStep {
   readonly text: string;
   /** `file:line` in the user's code. */
   readonly source?: string;
-  /** This and the further fields are the parts of `text`. Results of versions before 0.7.0 lack them. */
+  /** This and the further fields are the parts of `text`. */
   readonly kind?: 'statement' | 'lock-wait' | 'call' | 'file' | 'arrival' | 'response' | 'event';
   /** `request` without the number that tells its copies apart. */
   readonly name?: string;
@@ -136,9 +136,6 @@ export interface RacesReport {
   /** The versions and the platform that made the report. */
   readonly origin?: Origin;
 }
-
-/** @deprecated Use `RacesReport`. */
-export type WholeRacesReport = RacesReport;
 
 /** Whether the finding makes the command exit with 1. */
 export const failsSearch = ({ level, accepted }: RaceFinding, failOn: RacesReport['failOn']): boolean =>

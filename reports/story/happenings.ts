@@ -204,7 +204,7 @@ export class Happenings {
     const index = event.index + nth / NOTES_PER_EVENT_MAX;
     const words = shownText(`closes its connection with ${peer}${error === undefined ? '' : `: ${error}`}`);
     // It shares nothing with the event before it.
-    const own = { index, at, node, incarnation: 0, life: 0, cause: event.index, body: { type: 'closing', to: peer } };
+    const own = { index, at, node, incarnation: 0, cause: event.index, body: { type: 'closing', to: peer } };
     this.#add(own, error === undefined ? 'closing' : 'error', { words, source });
   }
 

@@ -57,7 +57,7 @@ export class InputRecord {
     this.#project = project;
   }
 
-  /** False for a storm from before 0.8.0. */
+  /** False if the storm has recorded none. */
   get exists(): boolean {
     return existsSync(this.#path);
   }

@@ -1,7 +1,6 @@
 /** Registers the project that comes with the package: Kelpie. No other file of the framework names its catalogue. */
 import type { Catalogue } from '../../src/core/catalogue.js';
 import type { Scenario } from '../../src/core/scenario.js';
-import type { FormerScenarioFields } from './former-names.js';
 
 /** The module that exports its `catalogue`. */
 export const BUILT_IN_URL = new URL('../real-node/built-in-catalogue.js', import.meta.url);
@@ -16,16 +15,10 @@ export const BUILT_IN_SOURCES = /^[\\/](?:dist[\\/])?((?:scenarios|src[\\/]kelpi
 export const loadBuiltIn = async (): Promise<Catalogue> => (await import('../real-node/built-in-catalogue.js')).catalogue;
 
 /**
- * The specs and descriptions that a scenario brings itself. One with the former field `runsKelpie` gets the built-in ones. Rejects with
- * UsageError for a spec that cannot be read.
+ * The specs and descriptions that a scenario brings itself. Rejects with UsageError for a spec that cannot be read.
  * @param file the module that exports it
  */
-export async function ownPartsOf(
-  scenario: Scenario & FormerScenarioFields,
-  file?: string,
-): Promise<Required<Pick<Scenario, 'mappings' | 'events'>>> {
-  const builtIn = scenario.runsKelpie === true ? await loadBuiltIn() : undefined;
+export async function ownPartsOf(scenario: Scenario, file?: string): Promise<Required<Pick<Scenario, 'mappings' | 'events'>>> {
   const named = scenario.specs === undefined ? [] : (await import('../spec-checking/spec-mapping.js')).namedMappings(scenario, file);
-  const mappings = [...new Set([...(builtIn?.mappings ?? scenario.mappings ?? []), ...named])];
-  return { mappings, events: builtIn === undefined ? (scenario.events ?? {}) : { ...builtIn.events, ...scenario.events } };
+  return { mappings: [...new Set([...(scenario.mappings ?? []), ...named])], events: scenario.events ?? {} };
 }

@@ -4,20 +4,19 @@ import { maskedData } from '../../reports/credentials.js';
 import { printable } from '../../reports/text.js';
 import { PROFILES, type Run, USES, VERDICTS } from '../../src/core/run.js';
 import { FAULT_EFFECTS } from '../../src/core/fault-effects.js';
-import { FORMER_INVARIANT_IDS } from '../../src/core/former-fields.js';
 import { withoutReferences } from '../../src/core/secrets/references.js';
-import { canonical, type TraceEvent } from '../../src/core/trace.js';
+import { canonical, HASH_VERSION, type TraceEvent } from '../../src/core/trace.js';
 import { parseJson, readText } from '../../src/text/text-file.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { useSavedAnswers } from '../../src/servers/lockstep/saved-answers.js';
 import { writeResult } from '../files/write-whole.js';
 import type { CaseFile } from './case.js';
 import { currentOrigin } from '../files/current-origin.js';
-import { ORIGIN_SCHEMA, SEED_SCHEMA, HASH_VERSION_SCHEMA } from './stored-fields.js';
+import { ORIGIN_SCHEMA, SEED_SCHEMA } from './stored-fields.js';
 import { exact } from '../../src/core/secrets/exact-text.js';
 import { ROLLOUT_KINDS } from '../../src/core/rollout.js';
 import { ROUNDS_MAX } from '../../src/core/rounds.js';
-import { upgradedCase } from '../stored/case.js';
+import { upgradedCaseFile } from '../stored/case.js';
 
 const FORMAT = 'kelpie-dst-case';
 const VERSION = 1;
@@ -52,7 +51,7 @@ const ROLLOUT = z.strictObject({
 
 export const CASE_SCHEMA = z.strictObject({
   version: z.literal(1),
-  hashVersion: HASH_VERSION_SCHEMA,
+  hashVersion: z.literal(HASH_VERSION).optional(),
   seed: SEED_SCHEMA,
   scenario: z.string(),
   profile: z.enum(PROFILES),
@@ -120,13 +119,10 @@ const CASE_FILE = z.strictObject({
   format: z.literal(FORMAT),
   version: z.literal(VERSION),
   origin: ORIGIN_SCHEMA.optional(),
-  case: z.preprocess(upgradedCase, CASE_SCHEMA),
+  case: CASE_SCHEMA,
   expected: z.strictObject({
     verdict: z.enum(VERDICTS),
-    invariant: z
-      .string()
-      .transform((id) => FORMER_INVARIANT_IDS.get(id) ?? id)
-      .nullable(),
+    invariant: z.string().nullable(),
     identity: z.string().optional(),
     signature: z.string(),
     traceHash: z.union([z.literal(''), z.string().regex(/^[0-9a-f]{16}$/)]),
@@ -142,7 +138,7 @@ const CASE_FILE = z.strictObject({
 /** Keeps the file small. A run that differs only after these lines is found by its trace hash. */
 const LOG_LINES_MAX = 5_000;
 
-/** Only recorded statements have the field `decoded`, and older case files lack it. */
+/** Only recorded statements have the field `decoded`, so it is no part of the log. */
 const hashedPartOf = (body: TraceEvent['body']): object => (body.type === 'handle' ? { ...body, decoded: undefined } : body);
 
 /** Each event but packets as a line, in order, so that a replay can show the first difference. */
@@ -196,7 +192,7 @@ export async function readCaseFile(path: string): Promise<CaseFile> {
   const { format, version } = z.object({ format: z.unknown(), version: z.unknown() }).partial().catch({}).parse(data);
   if (format !== FORMAT) throw wrong(`is not a case file: its format is ${JSON.stringify(format) ?? 'missing'}, not "${FORMAT}"`);
   if (version !== VERSION) throw wrong(`has version ${JSON.stringify(version) ?? 'missing'}, and this kelpie-dst reads version ${VERSION}`);
-  const parsed = CASE_FILE.safeParse(data);
+  const parsed = CASE_FILE.safeParse(upgradedCaseFile(data));
   if (!parsed.success) {
     const [issue] = parsed.error.issues;
     throw wrong(`is not a valid case file: ${issue?.path.join('.') || 'the document'}: ${issue?.message ?? 'unknown error'}`);

@@ -10,14 +10,13 @@ export type WithRounds = Pick<Scenario, 'id' | 'rounds' | 'isOpenEnded' | 'leads
 
 const isCount = (count: unknown): boolean => typeof count === 'number' && Number.isInteger(count) && count >= 1 && count <= ROUNDS_MAX;
 
-/** Any other value may be a field of the scenario's own, which releases up to 0.9.0 allowed. */
 export const listsRounds = (rounds: unknown): rounds is readonly number[] =>
   Array.isArray(rounds) && rounds.length > 0 && rounds.every(isCount);
 
 /** Undefined for one round. Throws UsageError if the scenario cannot have rounds. */
 export function drawRounds(random: Random, scenario: WithRounds): number | undefined {
   const { id, rounds } = scenario;
-  if (!listsRounds(rounds)) return undefined;
+  if (rounds === undefined) return undefined;
   const { isDiscovered, phasesLedBy } = modeOf(scenario);
   if (isDiscovered || phasesLedBy === 'client') {
     throw new UsageError(

@@ -23,7 +23,7 @@ const NAMES_IN_MESSAGES: Record<string, RegExp> = { faults: /\bfault/, knobs: /k
 type Json = null | boolean | number | string | Json[] | { [name: string]: Json };
 type Path = readonly (string | number)[];
 
-const stored = join(import.meta.dirname, '..', 'compatibility', '0fd875a', 'cases');
+const stored = join(import.meta.dirname, '..', 'stored', 'fixtures', 'samples', '0fd875a', 'cases');
 const caseFile = JSON.parse(readFileSync(join(stored, 'wal-no-fsync.json'), 'utf8')) as Json;
 
 const nodeConfig: Json = {

@@ -5,9 +5,9 @@ export interface Expected {
   readonly verdict: Verdict;
   /** The first violated invariant. */
   readonly invariant: string | null;
-  /** See `identityOf`. Absent in the files of versions before 0.7.0. */
+  /** See `identityOf`. Without it, the check and the signature are compared. */
   readonly identity?: string | undefined;
   readonly signature: string;
-  /** Empty if the run did not complete. */
+  /** Empty if the run did not complete, or if its hash is unknown. */
   readonly traceHash: string;
 }

@@ -12,7 +12,6 @@ import { loadBuiltIn, ownPartsOf } from './built-in.js';
 import { applySwitches, type Config } from './config.js';
 import { discoveredFor } from './discoveries.js';
 import { checkConfigModule, isConfig, scenariosIn, valuesOf, withOwnModules } from './exported-scenarios.js';
-import { currentScenario } from './former-names.js';
 import { programModules } from './program-bundle.js';
 import { simulationFiles } from './simulation-files.js';
 
@@ -77,12 +76,15 @@ async function exportsOf(
       pathOf.set(one.id, path);
       if (needed?.includes(one.id) === false) continue;
       applySwitches(one, configs);
-      // Before it is translated: what a simulation offers and its coverage goals are known only then.
+      // Before it is copied: what a simulation offers and its coverage goals are known only then.
       // Modules that keep their state from run to run must have the same runs behind them in every thread.
       await prepareHere(one, own && discoveredFor(JSON.stringify([modules.map((module) => module.url), one.id])));
       const { mappings, events } = await ownPartsOf(one, resolve(path));
       const loaded = modeOf(one).takesProjectChecks ? await loadedSpecsIn(exported) : [];
-      const scenario = Object.assign(currentScenario<Scenario>(one), { mappings: [...mappings, ...loaded], events });
+      const scenario = Object.assign(Object.create(Object.getPrototypeOf(one) as object) as Scenario, one, {
+        mappings: [...mappings, ...loaded],
+        events,
+      });
       scenarios.push(own === undefined ? scenario : withOwnModules(scenario, own));
     }
   }

@@ -11,5 +11,3 @@ export const ORIGIN_SCHEMA = z.object({
   platform: z.string().optional(),
   arch: z.string().optional(),
 });
-
-export const HASH_VERSION_SCHEMA = z.literal([1, 2]).optional();

@@ -165,7 +165,7 @@ async function bugs(args: BugsArguments, signal: AbortSignal): Promise<number> {
   }
   if (args.json) printJson(jsonDocument(rows));
   if (args.out !== undefined) {
-    const invariants = catalogue.invariants.flatMap((one) => (one.rows?.areFormerNames === true ? [one.id] : idsOf(one)));
+    const invariants = catalogue.invariants.flatMap(idsOf);
     const untried = asked.slice(rows.length).map(({ id }) => id);
     await writeResult(args.out, 'page', detectionPage(rows, { ...options, invariants, narrowed, untried }));
   }

@@ -3,7 +3,6 @@ import { STEP_ACTIONS } from '../../faults/step-actions.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import type { RunReportInput } from '../../reports/reporter.js';
 import { EXIT } from '../../src/core/run.js';
-import { wasSerialized } from '../../src/core/serialized.js';
 import { isBuiltIn } from '../../src/core/catalogue.js';
 import type { Sweep, SweepReport } from '../campaigns/crash-points/crash-points.js';
 import { sweepOnWorkers } from '../campaigns/crash-points/sweep-on-workers.js';
@@ -59,8 +58,7 @@ export async function exploreCrashPoints(args: ExploreArguments, signal: AbortSi
 }
 
 /** Every single fault was tried. Pairs are only ever sampled. */
-function isPass({ cutShort, crashPoints: { tried, total }, notTried, caveats }: SweepReport): boolean {
-  if (wasSerialized(caveats)) return false;
+function isPass({ cutShort, crashPoints: { tried, total }, notTried }: SweepReport): boolean {
   return cutShort === undefined || (cutShort === 'runs' && tried > 0 && tried + notTried.overBudget === total);
 }
 

@@ -2,7 +2,6 @@
 import type { RunReportInput } from '../../reports/reporter.js';
 import { grouped } from '../../reports/text.js';
 import { EXIT, type Verdict } from '../../src/core/run.js';
-import { wasSerialized } from '../../src/core/serialized.js';
 import { find } from '../cases/catalogue.js';
 import { namedBy, onlyScenario } from '../cases/project.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
@@ -80,9 +79,9 @@ async function exploreSchedules(args: ExploreArguments, signal: AbortSignal): Pr
 }
 
 /** Only a search that went through all of it knows that nothing breaks. A run that took its worker with it has no verdict of its own. */
-function verdictOfSearch({ cutShort, failure, caveats }: ExploreReport): Verdict {
+function verdictOfSearch({ cutShort, failure }: ExploreReport): Verdict {
   if (failure !== undefined) return failure.found?.verdict.verdict ?? 'crash';
-  return cutShort === undefined && !wasSerialized(caveats) ? 'pass' : 'unknown';
+  return cutShort === undefined ? 'pass' : 'unknown';
 }
 
 function documentOf(found: ExploreReport, search: Search, wallMs: number, outcome: RunReportInput | undefined, path: string): string {

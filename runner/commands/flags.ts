@@ -109,10 +109,6 @@ export function oneOf<T extends string>(flag: string, words: readonly T[], value
   return word;
 }
 
-/** The alias for the former name of a flag. yargs cannot hide an alias from the help, so it exists only when it is used. */
-export const formerName = (name: string): string[] =>
-  process.argv.some((argument) => new RegExp(`^--(?:no-)?${name}(?:=|$)`).test(argument)) ? [name] : [];
-
 /** Whether to use colours: only on a terminal, and not with `--no-color` or `NO_COLOR` (https://no-color.org). */
 export function wantsColour(flag: boolean, stream: { readonly isTTY?: boolean }, environment: NodeJS.ProcessEnv): boolean {
   return flag && stream.isTTY === true && (environment['NO_COLOR'] ?? '') === '';

@@ -7,7 +7,6 @@ import { stormJson } from '../../reports/storm-json.js';
 import { type StormReport, whyUndecided } from '../../reports/storm-report.js';
 import { stormTerminal } from '../../reports/storm-terminal.js';
 import { UsageError } from '../../src/core/usage-error.js';
-import { withStoredCrossCheck } from '../campaigns/cross-check/stored.js';
 import { EXIT_OF_VERDICT } from '../campaigns/races/report-of.js';
 import { hasShard } from '../campaigns/races/sharing/shard-file.js';
 import { openStorm } from '../campaigns/storm/storm-project.js';
@@ -23,6 +22,7 @@ import { printableStorm } from '../output/printable-reporters.js';
 import { writeStormPage } from '../pages/storm-file.js';
 import type { Command, Help } from './command.js';
 import { LaterErrors } from '../files/later-errors.js';
+import { withObjections } from '../stored/storm.js';
 
 const REPORT_FLAGS = {
   out: {
@@ -94,7 +94,7 @@ function isUnfinished({ missingShards: _others, unjudged: _checks, ...own }: Sto
 }
 
 async function report({ folders, out, scenario, json, color, verbose }: ReportArguments): Promise<number> {
-  const { plan, origins, missingShards, tally, stopped, wallMs, runs, machines, faultEffects, tlc } = await readStorms(folders);
+  const { plan, origins, missingShards, tally, stopped, wallMs, runs, machines, faultEffects, tlc, objections } = await readStorms(folders);
   const [origin] = origins;
   const other = origins.findIndex((one) => storedOriginText(one) !== storedOriginText(origin));
   if (other >= 0) {
@@ -114,7 +114,7 @@ async function report({ folders, out, scenario, json, color, verbose }: ReportAr
     ...(machines === undefined ? {} : { machines }),
     ...(faultEffects === undefined ? {} : { faultEffects }),
   });
-  const document = withStoredCrossCheck(missingShards.length === 0 ? tallied : { ...tallied, missingShards }, tlc);
+  const document = withObjections({ ...tallied, ...(missingShards.length > 0 && { missingShards }), ...(tlc && { tlc }) }, objections);
   if (json) printJson(stormJson.report(document));
   else printText(printableStorm(stormTerminal({ colour: wantsColour(color, process.stdout, process.env), verbose })).report(document));
   if (!json && (missingShards.length === 0 || folders.length === 1) && isUnfinished(document))

@@ -10,7 +10,7 @@ import { counted, printable } from '../../reports/text.js';
 import type { TraceEvent, TraceListener } from '../../src/core/trace.js';
 import { nearest } from '../../src/core/nearest.js';
 import type { Help, NamedCommand } from './command.js';
-import { formerName, JSON_FLAG, once, oneOf } from './flags.js';
+import { JSON_FLAG, once, oneOf } from './flags.js';
 import { interruptible } from '../signals/interrupt.js';
 import { RunSpecs } from '../spec-checking/run-specs.js';
 import { requireTlc, waysOf } from '../spec-checking/spec-ways.js';
@@ -46,7 +46,6 @@ const TRACE_FLAGS = {
   },
   module: { type: 'string', describe: 'Check only this spec, such as KelpieWAL or wal', coerce: once('module') },
   instance: {
-    alias: formerName('walk'),
     type: 'string',
     describe: 'Check only the instance with this name, such as an actor',
     coerce: once('instance'),

@@ -31,8 +31,6 @@ export type {
   Scenario,
   Stage,
 } from '../../src/core/scenario.js';
-export type { Choices } from '../../src/core/former-fields.js';
-export { type Breach, type Fold, noChoices, type SimScenario, type SimStage, type StoryEvent } from '../cases/former-names.js';
 export { defineFault, defineInvariant, defineScenario, draw, faults, type ScenarioInput, simulate } from './library.js';
 export * from '../../src/core/ports.js';
 export * from '../../src/core/run.js';
@@ -80,7 +78,6 @@ export type {
   RaceStep,
   RuleChecks,
   Tried,
-  WholeRacesReport,
 } from '../../reports/races/races-report.js';
 export { type Config, defineConfig } from '../cases/config.js';
 export {

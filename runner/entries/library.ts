@@ -1,21 +1,10 @@
-/** The functions of the library that draw and simulate. They translate former names, and check what users pass in before the simulator gets it. */
+/** The functions of the library that draw and simulate. They check what users pass in before the simulator gets it. */
 import type { Fault } from '../../src/core/fault.js';
 import { faults as allFaults } from '../../faults/index.js';
 import { type DrawableScenario, DRAWN_STRATEGIES, type DrawOptions, draw as drawCase } from '../cases/draw.js';
 import { ownPartsOf } from '../cases/built-in.js';
 import { inTurn, specsOf, watched } from '../testing/run-here.js';
-import type { RunnableScenario, Scenario } from '../../src/core/scenario.js';
-import {
-  type AcceptedFault,
-  type AcceptedOptions,
-  currentExplorer,
-  currentFault,
-  currentScenario,
-  type FormerOptions,
-  type FormerScenarioFields,
-  renamed,
-  withFormerNames,
-} from '../cases/former-names.js';
+import type { Scenario } from '../../src/core/scenario.js';
 import { type Case, PROFILES, type Seed } from '../../src/core/run.js';
 import { simulate as simulateCase } from '../../src/sim/simulate.js';
 import { UsageError } from '../../src/core/usage-error.js';
@@ -30,7 +19,7 @@ export { defineFault, defineInvariant, defineScenario, type ScenarioInput } from
  * @example
  * const diskFaults = faults.filter(({ id }) => id.startsWith('disk/'));
  */
-export const faults: readonly Fault[] = allFaults.map(withFormerNames);
+export const faults: readonly Fault[] = allFaults;
 
 const DRAW_OPTIONS: OptionNames<DrawOptions> = { faults: true, profile: true, only: true, strategy: true, chaosMicros: true, bug: true };
 const SIMULATE_OPTIONS: OptionNames<SimulateOptions> = {
@@ -54,7 +43,6 @@ const SIMULATE_OPTIONS: OptionNames<SimulateOptions> = {
   onStep: true,
   keepAlive: true,
 };
-const FORMER_OPTIONS: OptionNames<FormerOptions> = { muted: true, keeper: true };
 
 function checkChoice(option: string, value: string | undefined, choices: readonly string[]): void {
   if (value === undefined || choices.includes(value)) return;
@@ -81,20 +69,14 @@ function drawnWith(run: Case, options: object): Readonly<Record<string, true>> {
  */
 export const draw = (
   seed: Seed,
-  scenario: DrawableScenario & FormerScenarioFields,
-  options: Omit<DrawOptions, 'faults'> & { readonly faults?: readonly AcceptedFault[] } = {},
+  scenario: DrawableScenario,
+  options: Omit<DrawOptions, 'faults'> & { readonly faults?: readonly Fault[] } = {},
 ): Case => {
   // One object may hold the options of both `draw` and `simulate`.
-  checkOptions(
-    'draw',
-    options,
-    DRAW_OPTIONS,
-    Reflect.get(options ?? {}, 'scenario') === scenario ? { ...SIMULATE_OPTIONS, ...FORMER_OPTIONS } : {},
-  );
+  checkOptions('draw', options, DRAW_OPTIONS, Reflect.get(options ?? {}, 'scenario') === scenario ? SIMULATE_OPTIONS : {});
   checkChoice('profile', options.profile, PROFILES);
   checkChoice('strategy', options.strategy, DRAWN_STRATEGIES);
-  const known = (options.faults ?? allFaults).map(currentFault);
-  return drawCase(seed, renamed(checkedScenario(scenario), { choices: 'buggify' }), { ...options, faults: known });
+  return drawCase(seed, checkedScenario(scenario), { ...options, faults: options.faults ?? allFaults });
 };
 
 /**
@@ -104,24 +86,18 @@ export const draw = (
  * await scenario.prepare?.(); // finds the hosts of a simulation, so that the case is that of `run --seed 7`
  * const { run, trace } = await simulate(draw(7, scenario), { scenario, record: true });
  */
-export function simulate<Parts>(run: Case, options: AcceptedOptions<Parts>): Promise<Simulated> {
+export function simulate<Parts>(
+  run: Case,
+  options: Omit<SimulateOptions<Parts>, 'faults'> & Partial<Pick<SimulateOptions, 'faults'>>,
+): Promise<Simulated> {
   checkShape('simulate', options, SIMULATE_OPTIONS);
-  checkOptions('simulate', options, SIMULATE_OPTIONS, { ...FORMER_OPTIONS, ...drawnWith(run, options) });
-  const { muted, keeper, explorer, scenario, faults: known = allFaults, ...current } = options;
-  const complete = currentScenario<RunnableScenario<Parts>>(checkedScenario(scenario));
+  checkOptions('simulate', options, SIMULATE_OPTIONS, drawnWith(run, options));
+  const scenario = checkedScenario(options.scenario);
   const simulated = (watching: Watching & Pick<SimulateOptions, 'conformance'>): Promise<Simulated> =>
-    simulateCase<Parts>(run, {
-      ...watching,
-      ...(muted === undefined ? {} : { disabled: muted }),
-      ...(keeper === undefined ? {} : { keepAlive: keeper }),
-      ...knownOptions(current, SIMULATE_OPTIONS),
-      ...(explorer === undefined ? {} : { explorer: currentExplorer(explorer) }),
-      scenario: complete,
-      faults: known.map((fault) => currentFault(fault)),
-    });
+    simulateCase<Parts>(run, { ...watching, ...knownOptions(options, SIMULATE_OPTIONS), faults: options.faults ?? allFaults });
   return inTurn(async () => {
-    const hasOwn = 'specs' in scenario && current.conformance === undefined;
-    const conformance = hasOwn ? (await specsOf((await ownPartsOf(scenario as Scenario)).mappings, run)).conformance : current.conformance;
+    const hasOwn = 'specs' in scenario && options.conformance === undefined;
+    const conformance = hasOwn ? (await specsOf((await ownPartsOf(scenario as Scenario)).mappings, run)).conformance : options.conformance;
     const result = await watched((watching) => simulated({ ...watching, ...(conformance && { conformance }) }));
     return conformance?.conclude === undefined ? result : { ...result, run: await conformance.conclude(result.run) };
   });

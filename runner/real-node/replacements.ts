@@ -25,7 +25,7 @@ export function underNodeNames(judge: TraceListener): TraceListener {
 
   const pass = (event: TraceEvent, { name, incarnationsBefore, incarnation: own }: Host, body: ProgramEvent | WorldEvent): void => {
     const incarnation = incarnationsBefore + own;
-    judge({ ...event, node: name, incarnation, life: incarnation, body });
+    judge({ ...event, node: name, incarnation, body });
   };
 
   const takeOver = (event: TraceEvent, host: Host, { name, settings }: NonNullable<Host['waiting']>): void => {

@@ -1,5 +1,5 @@
 /** A short result of a case, sufficient to decide whether two cases fail in the same way. */
-import { checkIdentity, type FailedCheck, placeIdentity } from '../../src/core/failure-identity.js';
+import { checkIdentity, type FailedCheck } from '../../src/core/failure-identity.js';
 import type { Run } from '../../src/core/run.js';
 import { hostsOf } from '../../src/core/scenario-mode.js';
 import { placeOf } from '../../src/node/places/place.js';
@@ -8,8 +8,6 @@ import type { Horizon, Moment } from './horizon.js';
 import { haveLikeSignatures, signatureOf } from './signature.js';
 
 export interface CaseVerdict extends Expected {
-  /** The identity that 0.7.0 or, for a drill, 0.9.0 has stored for the failure, if that is another one. */
-  readonly formerIdentity?: string | undefined;
   readonly events: number;
   /** Digest of the effects, see `EffectsHash`. Empty if the run did not complete. */
   readonly effects: string;
@@ -36,31 +34,11 @@ export const expectedOf = ({ verdict, invariant, identity, signature, traceHash 
 type FailedRun = Pick<Run, 'verdict' | 'violations' | 'reason' | 'thrown'> & Partial<Pick<Run, 'case'>>;
 type Judged = FailedRun & Pick<Run, 'traceHash' | 'events'> & Partial<Moment>;
 
-/** The failure as 0.9.0 reported it. All expectations of drills were one check there, and a step that could not go on was a crash. */
-export function asBeforeSteps<Failed extends FailedRun>(run: Failed): Failed {
-  const [first] = run.violations;
-  if (first?.step?.lines === undefined) return run;
-  if (first.formerReason !== undefined) return { ...run, verdict: 'crash', violations: [], reason: first.formerReason };
-  return { ...run, violations: [{ ...first, finding: undefined, step: undefined }] };
-}
-
 export function verdictOf(run: Judged, effects = ''): CaseVerdict {
   const { verdict, violations, traceHash, events, simMicros = 0, traceEvents = 0 } = run;
   const end = traceEvents === 0 ? {} : { end: { simMicros, traceEvents } };
   const invariant = violations[0]?.invariant ?? null;
-  const identity = identityOf(run);
-  const formerIdentity = identityOf(asBeforeSteps(run), placeIdentity);
-  return {
-    verdict,
-    invariant,
-    identity,
-    ...(formerIdentity !== identity && { formerIdentity }),
-    signature: signatureOf(run),
-    traceHash,
-    events,
-    effects,
-    ...end,
-  };
+  return { verdict, invariant, identity: identityOf(run), signature: signatureOf(run), traceHash, events, effects, ...end };
 }
 
 /** The verdict of a run that had this horizon, if any. */
@@ -81,19 +59,18 @@ export const checkOf = ({ verdict, invariant }: CaseVerdict): string => (verdict
 const UNNAMED: readonly string[] = ['assert', 'crash', 'unknown'];
 
 /** Undefined for a pass, and if only its message says what has failed, as for an error with none of the user's code on its stack. */
-export function identityOf(run: FailedRun, of = checkIdentity): string | undefined {
+export function identityOf(run: FailedRun): string | undefined {
   const check = failedCheckOf(run);
   if (run.verdict === 'pass' || (UNNAMED.includes(check.invariant) && (check.place ?? check.finding) === undefined)) return undefined;
-  return of(check, run.case === undefined ? [] : hostsOf(run.case));
+  return checkIdentity(check, run.case === undefined ? [] : hostsOf(run.case));
 }
 
-type Failure = Pick<CaseVerdict, 'verdict' | 'invariant' | 'identity' | 'formerIdentity' | 'signature'>;
+type Failure = Pick<CaseVerdict, 'verdict' | 'invariant' | 'identity' | 'signature'>;
 
 /** The one comparison of failures, for the needs of groups, shrinking, explanations and `replay`. */
 export function failsAlike(one: Failure, other: Failure): boolean {
   if (one.verdict === 'pass' || one.verdict !== other.verdict) return false;
-  if (one.identity !== undefined && other.identity !== undefined)
-    return one.identity === other.identity || one.identity === other.formerIdentity || one.formerIdentity === other.identity;
+  if (one.identity !== undefined && other.identity !== undefined) return one.identity === other.identity;
   const check = one.invariant ?? one.verdict;
   return one.invariant === other.invariant && (!UNNAMED.includes(check) || haveLikeSignatures(check, one.signature, other.signature));
 }

@@ -13,14 +13,10 @@ type Failure = Pick<Run, 'verdict' | 'violations' | 'reason' | 'assertion'>;
 const asId = (secret: string): string => (/\p{L}/u.test(abstracted(secret)) ? '0' : secret);
 
 /** One line that all failures with one cause share: invariant and what was seen, or verdict and reason, without numbers, ids and credentials. */
-export const signatureOf = (failure: Failure): string => signatureWith(failure, (text) => masked(text, asId));
-
-/** As cases of versions before 0.4.0 have it. */
-export const unmaskedSignatureOf = (failure: Failure): string => signatureWith(failure, (text) => text);
-
-function signatureWith({ verdict, violations, reason }: Failure, mask: (text: string) => string): string {
+export function signatureOf({ verdict, violations, reason }: Failure): string {
+  const mask = (text: string): string => masked(text, asId);
   const [first] = violations;
-  if (first !== undefined) return signature(first.invariant, mask(first.formerSeen ?? first.seen));
+  if (first !== undefined) return signature(first.invariant, mask(first.seenInIds ?? first.seen));
   const where = verdict === 'crash' ? userLine(reason ?? '') : undefined;
   return `${signature(verdict, mask(reason ?? ''))}${where === undefined ? '' : `${THROWN_AT}${where}`}`;
 }
@@ -63,7 +59,7 @@ function abstracted(text: string): string {
 /** For failures without an identity. The message of an assertion may quote values, so half of the words of the shorter one suffice. */
 export function haveLikeSignatures(check: string, ...signatures: [string, string]): boolean {
   if (check !== 'assert') {
-    // An edit above a `throw` moves its line, and older signatures have none.
+    // An edit above a `throw` moves its line, and a stored signature may have none.
     const [shorter = '', longer = ''] = signatures.map((one) => one.replace(/:\d+$/, '')).sort((a, b) => a.length - b.length);
     return longer === shorter || longer.startsWith(`${shorter}${THROWN_AT}`);
   }

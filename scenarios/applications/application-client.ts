@@ -28,7 +28,7 @@ const REST_MICROS: Micros = 3 * SECOND;
 
 export type Visit = BaseOperation & { readonly kind: 'visit'; readonly application: string };
 
-/** Cases of earlier versions have neither field. */
+/** A saved case may lack both. */
 interface ApplicationFields {
   /** Their names. */
   readonly applications?: readonly string[];

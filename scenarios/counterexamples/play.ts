@@ -77,7 +77,7 @@ function judged(trace: readonly TraceEvent[], invariants: readonly Invariant[]):
   return invariants.flatMap(({ id, statement, spec, kind, eventTypes, start }) => {
     if (kind !== 'always') return [];
     const checker = start();
-    const about = { invariant: id, statement, promise: statement, ...(spec === undefined ? {} : { spec }) };
+    const about = { invariant: id, statement, ...(spec === undefined ? {} : { spec }) };
     for (const event of trace) {
       if (eventTypes?.includes(event.body.type) === false) continue;
       const violation = checker.observe(event);

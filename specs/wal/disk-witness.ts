@@ -7,8 +7,8 @@ import { parseSegment, textChecksum, type WalRecord, type WalStatus } from '../.
 import { getOrInsert } from '../projection.js';
 
 /**
- * An entry, with its status before and now. Null means that the disk does not have it. `payload` and `result` are checksums, which traces from
- * before 0.9.0 lack.
+ * An entry, with its status before and now. Null means that the disk does not have it. `payload` and `result` are checksums, which a stored
+ * trace may lack.
  */
 export type LogChange = readonly [
   id: number,
@@ -92,6 +92,6 @@ export const diskWitness: Witness = () => {
   };
 };
 
-/** Undefined in a trace from before 0.8.0. */
+/** Undefined in a trace without witnesses. */
 export const logChangesOf = ({ details }: TraceEvent): readonly LogChange[] | undefined =>
   details?.['log'] as readonly LogChange[] | undefined;

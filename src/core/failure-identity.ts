@@ -25,7 +25,7 @@ const formOf = ({ invariant, seen }: FailedCheck, hosts: readonly string[]): rea
 const identityWith = ({ invariant, finding, place }: FailedCheck, hosts: readonly string[], words: readonly string[]): string =>
   shortDigest([withoutHosts(invariant, hosts), finding, place?.id, words]);
 
-/** As in 0.7.0, where the message counted only if none of the code at the place had written it. */
+/** By the place alone. The message counts only if none of the code at the place has written it. */
 export const placeIdentity = (check: FailedCheck, hosts: readonly string[]): string =>
   identityWith(check, hosts, check.place?.isVague === true ? formOf(check, hosts) : []);
 

@@ -7,8 +7,8 @@ import type { TraceEvent, WorldEvent } from './trace.js';
 
 /** What a checker reports. The run adds which invariant it was. */
 export interface ViolationDetails
-  extends Pick<Violation, 'expected' | 'seen' | 'formerSeen' | 'atMicros' | 'nodes' | 'event' | 'witnesses' | 'history'>,
-    Pick<Violation, 'finding' | 'step' | 'formerReason'> {
+  extends Pick<Violation, 'expected' | 'seen' | 'seenInIds' | 'atMicros' | 'nodes' | 'event' | 'witnesses' | 'history'>,
+    Pick<Violation, 'finding' | 'step'> {
   /** Names what is violated where one invariant stands for many checks, as those that a simulation states itself. */
   readonly invariant?: string;
   readonly statement?: string;
@@ -82,8 +82,6 @@ export interface CountingInvariant<Body extends ProgramEvent> extends Invariant<
 export interface InvariantRows {
   /** What they state, by those ids. */
   readonly statements: Readonly<Record<string, string>>;
-  /** The ids are former names of the invariant, and check nothing themselves. Reports do not count them. */
-  readonly areFormerNames?: true;
   /** The invariant with only some rows. The id of the invariant stands for those that have none. */
   only(keeps: (id: string) => boolean): Invariant;
 }

@@ -2,7 +2,6 @@
  * Everything that a program may use of the world. A program that touches the world only through a `Platform` runs unchanged in the
  * simulator (`src/sim`) and on a real machine (`src/real`).
  */
-import type { FormerPlatformFields } from './former-fields.js';
 import { checkOptions, type OptionNames } from './options.js';
 import type { Sandboxes } from './sandbox-port.js';
 import type { Services } from './service-port.js';
@@ -466,7 +465,7 @@ export interface Lifecycle {
 }
 
 /** All platform interfaces of a program. */
-export interface Platform extends FormerPlatformFields {
+export interface Platform {
   readonly node: NodeId;
   readonly clock: Clock;
   readonly random: Random;

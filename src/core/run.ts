@@ -1,9 +1,7 @@
 /** A run takes a `Case` and returns a `Run`. Both are plain data that can be stored, sent, shrunk and judged again. */
 import type { EffectLimits } from './effect-limits.js';
-import type { FormerSpecReportFields, FormerViolationFields } from './former-fields.js';
 import type { Micros, NodeId, TraceValue } from './ports.js';
 import type { StepAddress } from './steps.js';
-import type { HashVersion } from './trace.js';
 import type { Rollout } from './rollout.js';
 
 /** A safe integer from 0, or 40 lower-case hex digits (a git commit). */
@@ -101,8 +99,8 @@ export interface Limits {
 /** The input of one run, as plain JSON. */
 export interface Case {
   readonly version: 1;
-  /** Version of the trace hash; 1 when absent, as in cases from before 0.7.0. */
-  readonly hashVersion?: HashVersion;
+  /** How its trace is hashed. */
+  readonly hashVersion?: 2;
   readonly seed: Seed;
   readonly scenario: string;
   readonly profile: Profile;
@@ -197,7 +195,7 @@ export const VERDICTS = ['pass', 'violation', 'liveness', 'crash', 'hang', 'nond
 export type Verdict = (typeof VERDICTS)[number];
 
 /** A violated invariant, described so that it can be understood without the code. */
-export interface Violation extends FormerViolationFields {
+export interface Violation {
   readonly invariant: string;
   /** The invariant in words. */
   readonly statement: string;
@@ -205,8 +203,8 @@ export interface Violation extends FormerViolationFields {
   readonly seen: string;
   /** Of a step that TLC rejects: what is wrong with it, in the words of the spec's comments. */
   readonly sentence?: string;
-  /** `seen` before it was reworded. Signatures and ids of failure groups derive from this instead, because users store them. */
-  readonly formerSeen?: string;
+  /** Replaces `seen` in signatures and ids of failure groups, which users store. So `seen` can be reworded. */
+  readonly seenInIds?: string;
   readonly atMicros: Micros;
   readonly nodes: readonly NodeId[];
   /** Index of the trace event that showed the violation. */
@@ -229,8 +227,6 @@ export interface Violation extends FormerViolationFields {
   readonly assertion?: FailedAssertion;
   /** Of a failure in one of Kelpie's drills. */
   readonly step?: DrillStep;
-  /** The `reason` with which 0.9.0 reported this failure as a crash. The id that it had then derives from this. */
-  readonly formerReason?: string;
 }
 
 /** The step of a drill in which a run has failed. */
@@ -310,7 +306,7 @@ export interface FaultReport {
  * What the conformance check of a spec found in one run. An instance is one execution of its protocol, such as an actor, a log or a
  * migration.
  */
-export interface SpecReport extends FormerSpecReportFields {
+export interface SpecReport {
   /** The actions of the spec that the run was seen to take. */
   readonly steps: number;
   /** Observations that only checked the state. Absent if there are none. */
@@ -388,8 +384,6 @@ export interface Run {
   readonly judgements: Readonly<Record<string, Judgement>>;
   /** Ids of the invariants that had nothing to check, whatever their judgement is. Absent if there are none. */
   readonly unexercised?: readonly string[];
-  /** Ids in `judgements` that only repeat the judgement of another invariant. Absent if there are none. */
-  readonly formerNames?: readonly string[];
   /** How often each check that a `simulation()` states has held, by its name; all assertions are `assert`. Absent if there are none. */
   readonly statedChecks?: Readonly<Record<string, number>>;
   /** Ids of the invariants that got no event, except those with `allowsNoEvents`. Absent if there are none. */

@@ -2,7 +2,6 @@
  * The trace of a run: a list of events, each with its time, node, incarnation of the node and cause. Its rolling hash identifies the run.
  * Equal seeds must give equal hashes on every machine.
  */
-import type { FormerTraceEventFields } from './former-fields.js';
 import type { Micros, NodeId, ProgramEvent, TraceValue } from './ports.js';
 import type { Observed } from './observed.js';
 import { hex } from './values.js';
@@ -166,7 +165,7 @@ export const WORLD_SENTENCES: Sentences<WorldEvent> = {
 };
 
 /** One event of the trace. `body` is a `WorldEvent` or an event of the program. */
-export interface TraceEvent<Body extends ProgramEvent = ProgramEvent> extends FormerTraceEventFields {
+export interface TraceEvent<Body extends ProgramEvent = ProgramEvent> {
   readonly index: number;
   readonly at: Micros;
   /** The node on which it happened; empty for the world. */
@@ -245,10 +244,8 @@ export const describer =
     if (sentence !== undefined) event.words = sentence(body as never);
   };
 
-/** Version 1 cannot tell the name of a field from its value. It remains for the hashes that users have stored. */
-export type HashVersion = 1 | 2;
-/** Of new cases. */
-export const HASH_VERSION: HashVersion = 2;
+/** A case names it, so that a stored hash is compared only with one that was computed in the same way. */
+export const HASH_VERSION = 2;
 
 /**
  * Rolling hash of 64 bits in two lanes. Each event is hashed field by field, and the hashes of an object's fields are added up. So the
@@ -258,11 +255,6 @@ export const HASH_VERSION: HashVersion = 2;
 export class RollingHash {
   #a = 0x9e3779b9 | 0;
   #b = 0x85ebca6b | 0;
-  readonly #version: HashVersion;
-
-  constructor(version: HashVersion = HASH_VERSION) {
-    this.#version = version;
-  }
 
   /** Adds one integer. */
   int(value: number): void {
@@ -282,7 +274,7 @@ export class RollingHash {
 
   /** Adds one plain value. */
   value(value: unknown): void {
-    const h = hashValue(value, this.#version);
+    const h = hashValue(value);
     this.#a = mix(this.#a ^ h, 0x27d4eb2f);
     this.#b = mix(this.#b + h, this.#a);
   }
@@ -309,7 +301,7 @@ export function mix(h: number, k: number): number {
 const doubles = new Float64Array(1);
 const halves = new Uint32Array(doubles.buffer);
 
-function hashValue(value: unknown, version: HashVersion): number {
+function hashValue(value: unknown): number {
   switch (typeof value) {
     case 'string':
       return hashString(value);
@@ -325,7 +317,7 @@ function hashValue(value: unknown, version: HashVersion): number {
       if (value === null) return 0x7feb352d;
       if (Array.isArray(value)) {
         let h = 0x165667b1;
-        for (const item of value) h = mix(h, hashValue(item, version));
+        for (const item of value) h = mix(h, hashValue(item));
         return h;
       }
       let sum = 0x3c6ef372;
@@ -336,8 +328,8 @@ function hashValue(value: unknown, version: HashVersion): number {
         const field = record[key];
         if (field === undefined) continue;
         // `mix` is symmetric, so a name needs another hash than the same string as a value.
-        const name = version === 1 ? hashString(key) : mix(hashString(key), 0x5bd1e995);
-        sum = (sum + mix(name, hashValue(field, version))) | 0;
+        const name = mix(hashString(key), 0x5bd1e995);
+        sum = (sum + mix(name, hashValue(field))) | 0;
       }
       // A Map, a Set or a Date has no enumerable fields. Without this check its content would be ignored silently.
       if (isEmpty && Object.prototype.toString.call(value) !== '[object Object]') {

@@ -173,18 +173,17 @@ export interface Observation extends Outcome {
   readonly ownCaveats?: readonly string[];
 }
 
-/** The fields that the plans of released versions now get, and did not get then. */
-const LATER_FIELDS: readonly string[] = ['replies', 'setsCookie', 'timersMs', 'blaming', 'hasWaited', 'passesOn', 'words'];
+/** They are no part of the key. Add each new field of an observation here. */
+const UNKEYED_FIELDS: readonly string[] = ['replies', 'setsCookie', 'timersMs', 'blaming', 'hasWaited', 'passesOn', 'words'];
 
-const withoutLaterFields = (record: object): object =>
-  Object.fromEntries(Object.entries(record).filter(([name]) => !LATER_FIELDS.includes(name)));
-
-const keyedResult = (result: Result): object => withoutLaterFields({ ...result, messages: result.messages.map(withoutLaterFields) });
+const withoutUnkeyed = (record: object): object =>
+  Object.fromEntries(Object.entries(record).filter(([name]) => !UNKEYED_FIELDS.includes(name)));
 
 /** A case of a real server finds its saved verdict by a digest of this, which must therefore stay the same in every version. */
-export function asKeyed(observation: Observation): object {
+export function asKeyed(observation: Observation, keyed: (result: Result) => Result = (result) => result): object {
   const { results, retry } = observation;
-  return { ...withoutLaterFields(observation), results: results.map(keyedResult), ...(retry && { retry: asKeyed(retry) }) };
+  const keyedResult = (result: Result): object => withoutUnkeyed({ ...keyed(result), messages: result.messages.map(withoutUnkeyed) });
+  return { ...withoutUnkeyed(observation), results: results.map(keyedResult), ...(retry && { retry: asKeyed(retry, keyed) }) };
 }
 
 export const withoutSources = <T extends Outcome>(outcome: T, sources: readonly string[]): T => ({

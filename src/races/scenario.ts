@@ -33,7 +33,7 @@ import { epochMs, setEpoch, USUAL_EPOCH_MS } from './judge/epoch.js';
 import { Judge } from './judge/judge.js';
 import { withLearned } from './judge/learning.js';
 import type { Rules } from './judge/rules.js';
-import { asKeyed, type Baseline, type Observation } from './observation.js';
+import type { Baseline, Observation } from './observation.js';
 import { type Plan, PLAN, sampleOf } from './plan.js';
 import { NOT_PLAYED, type Played, Playing } from './service/playing.js';
 import { Service, type Snapshot } from './service/service.js';
@@ -41,6 +41,7 @@ import { type RacesEvent, TrialStage } from './service/stage.js';
 import { Tap } from './service/tap.js';
 import { serialOf } from './trial.js';
 import { assessTrial, samplesOfCase } from './trials/lookup.js';
+import { answerKeyOf } from './answer-key.js';
 
 const ID = 'races';
 const TIMEOUT_MS = 7_200_000;
@@ -139,7 +140,7 @@ export const setupKeyOf = ({ background, settleMs, warmUpMs = 0 }: Habits): stri
 
 interface Failed {
   readonly text: string;
-  /** Of the problem. Absent in the saved answers of versions before 0.7.0. */
+  /** Of the problem. A saved answer may have none. */
   readonly id?: string;
 }
 
@@ -233,14 +234,14 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
     });
     if (plan.rules === undefined || observation === undefined) return;
     if (current.playing?.stage.hasMissed === true) currentProcess('races').caveat(MISSED);
-    const objection = objectionNow(plan, plan.rules, observation);
+    const objection = objectionNow(stage.workload, plan.rules, observation);
     if (objection !== undefined) new Checks(platform, stage).assert(false, objection.text, objection.id);
   }
 
   /** A case file has no answers of a real server for its serial runs. It has their verdict on the one outcome that it was saved with. */
-  function objectionNow(plan: Plan, rules: Rules, observation: Observation): Failed | undefined {
+  function objectionNow(workload: Workload, rules: Rules, observation: Observation): Failed | undefined {
     const { realServers } = currentProcess('races');
-    const key = (): string => keyOfAnswer(JSON.stringify([plan, asKeyed(observation)]));
+    const key = (): string => keyOfAnswer(answerKeyOf(workload, observation));
     if (withoutServer !== undefined) {
       const saved = unguarded(() => savedAnswer(key()));
       if (saved === undefined) realServers.abort(withoutServer);
@@ -248,7 +249,7 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
       return typeof failed === 'string' ? { text: failed } : failed;
     }
     if (known === undefined) throw new Error('the serial runs of this case are missing; it must be run by a command');
-    const objection = objectionTo(plan, rules, observation, known.baselines);
+    const objection = objectionTo(planOf(workload), rules, observation, known.baselines);
     if (objection !== undefined && prepared?.answers !== undefined)
       realServers.keep(() => Object.fromEntries([sealed(key(), JSON.stringify(objection))]));
     return objection;

@@ -38,7 +38,7 @@ export const TRIAL_FIELDS = {
 /** For a kind whose baselines are trials of its own. */
 export const BASELINE_FIELDS = { isBaseline: z.literal(true).optional() };
 export const RECOVERY_FIELDS = {
-  /** A pause after the first request. The cases of 0.5.0 and earlier have it in place of `settlesMs`. */
+  /** A pause after the first request. */
   recoveryMs: z.number().min(0).optional(),
   /** The host that is killed or restarted in place of the app. */
   worker: z.string().optional(),

@@ -2,7 +2,6 @@
 import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { DestinationStream } from 'pino';
-import { buggifyPort } from '../core/former-fields.js';
 import {
   type Database,
   DatabaseError,
@@ -144,7 +143,7 @@ export async function realPlatform(config: NodeConfig, { logs, signals }: Platfo
       disk,
       database,
       transport,
-      ...buggifyPort(neverBuggify),
+      buggify: neverBuggify,
       lifecycle,
       stopped,
       close,

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { releaseFiles } from './release-files.js';
 
-const ENTRY = 'runner/entries/index.ts';
 const SUPPORT = [
   { path: 'src/fixtures/effort.ts', text: "export const scaled = 1, fullUnless = ['full'];" },
   { path: 'runner/fixtures/sizes.ts', text: "import { scaled } from '../../src/fixtures/effort.js';" },
@@ -10,16 +9,13 @@ const SUPPORT = [
 const TAGGED = "import './fixtures/project.js'; test('a', { tags: 'full' });";
 
 test.each([
-  ['runner/a.test.ts', "test('a', { tags: 'slow' });", [], undefined],
-  ['runner/a.test.ts', TAGGED, [], 'tagged'],
-  ['runner/a.test.ts', "import { fullUnless } from '../src/fixtures/effort.js';", [], 'tagged'],
-  ['runner/a.test.ts', `import './fixtures/sizes.js'; ${TAGGED}`, [], 'whole'],
-  ['runner/a.command.test.ts', TAGGED, ['runner/cli.ts'], undefined],
-  ['runner/a.command.test.ts', TAGGED, ['runner/a.command.test.ts'], 'tagged'],
-  ['runner/a.command.test.ts', TAGGED, ['runner/fixtures/data.json'], 'tagged'],
-  ['examples/a/a.test.ts', TAGGED, ['examples/a/a.sim.ts'], 'tagged'],
-  ['tools/manual/a.test.ts', TAGGED, [], undefined],
-])('%s with %j, after changes of %j, runs as %s', (path, text, changed, selection) => {
-  const files = releaseFiles({ sources: [{ path, text }, ...SUPPORT], entries: [ENTRY], changed });
+  ['runner/a.test.ts', "test('a', { tags: 'slow' });", undefined],
+  ['runner/a.test.ts', TAGGED, 'tagged'],
+  ['runner/a.test.ts', "import { fullUnless } from '../src/fixtures/effort.js';", 'tagged'],
+  ['runner/a.test.ts', `import './fixtures/sizes.js'; ${TAGGED}`, 'whole'],
+  ['runner/a.command.test.ts', TAGGED, 'tagged'],
+  ['tools/manual/a.test.ts', TAGGED, undefined],
+])('%s with %j runs as %s', (path, text, selection) => {
+  const files = releaseFiles([{ path, text }, ...SUPPORT]);
   expect(files).toEqual({ whole: [], tagged: [], ...(selection && { [selection]: [path] }) });
 });

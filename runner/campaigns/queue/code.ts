@@ -69,7 +69,7 @@ export function withoutOwnVersion({ name, text }: SourceText): SourceText {
 
 /** What a storm stores of a user's project. */
 export interface ProjectDigests {
-  /** Of the source and lock files, computed as in 0.3.0. */
+  /** Of the source and lock files. Stored storms have it, so its computation stays the same. */
   readonly code?: string | undefined;
   /** Of the source and loaded files, without what an upgrade of kelpie-dst changes. */
   readonly sources?: string | undefined;

@@ -59,14 +59,14 @@ interface Cause extends Diagnosis {
   readonly routes: readonly string[];
   /** A finding of this route about the same data explains it too. It explains none of that route. */
   readonly otherRoute?: string | undefined;
-  /** The shards of 0.4.0 have none. */
+  /** A stored shard may have none. */
   readonly site?: Site | undefined;
 }
 
 /** What decides whether one cause explains another. */
 export type Likeness = Pick<
   Cause,
-  'kind' | 'formerKind' | 'scope' | 'level' | 'isAssumed' | 'isRaised' | 'sources' | 'isRace' | 'routes' | 'otherRoute' | 'site' | 'rule'
+  'kind' | 'group' | 'scope' | 'level' | 'isAssumed' | 'isRaised' | 'sources' | 'isRace' | 'routes' | 'otherRoute' | 'site' | 'rule'
 >;
 
 /** Learns what becomes of each suspicion. */
@@ -174,7 +174,7 @@ export function explains(known: Likeness, cause: Likeness): boolean {
       known.kind === cause.kind && known.site?.subject === cause.site?.subject && (known.level === 'error' || cause.level === 'warning')
     );
   if (isElsewhere(known, cause)) return false;
-  const isAlike = (known.formerKind ?? known.kind) === (cause.formerKind ?? cause.kind);
+  const isAlike = (known.group ?? known.kind) === (cause.group ?? cause.kind);
   const sharesData = known.sources.some((source) => cause.sources.includes(source));
   const sharesRoute = known.routes.some((route) => cause.routes.includes(route) || (sharesData && route === cause.otherRoute));
   if (cause.scope !== 'service' && !sharesRoute) return false;
@@ -245,11 +245,10 @@ export function numbered(id: string, taken: readonly string[]): string {
   return free;
 }
 
-/** An id of 0.4.0 stays with its finding, so that it never accepts the next one. */
 export const takenIds = (all: readonly Saved[]): readonly string[] =>
-  all.flatMap(({ finding, renamed }) => [finding.id, renamed?.id ?? finding.id]);
+  all.flatMap(({ finding, reservedId }) => [finding.id, reservedId ?? finding.id]);
 
-export const releasedIds = (all: readonly Saved[]): readonly string[] => all.map(({ finding, renamed }) => renamed?.id ?? finding.id);
+export const reservedIds = (all: readonly Saved[]): readonly string[] => all.map(({ finding, reservedId }) => reservedId ?? finding.id);
 
 /** After a fix, an id passes to the next finding with that kind and request. This one names the data too, so it stays with its bug. */
 function exactIdOf(id: string, { level, site, rule }: Cause): string {
@@ -301,7 +300,7 @@ export class Findings {
   add(suspicion: TrialResult, recorded: Recorded, comparer: Comparer, declaration: Declaration | undefined): Found {
     const { planned, objection } = suspicion;
     const cause = causeOf(suspicion, comparer);
-    const { level, kind, culprit, released, asError } = cause;
+    const { level, kind, culprit, refines } = cause;
     const idOf = (ofKind: string): string => `${ofKind.replaceAll(' ', '-')}/${cause.rule ?? describedName(culprit.name)}`;
     const steps = recorded.recording?.steps ?? [];
     const { reason = '', remedy } = adviceOf(cause, objection, steps);
@@ -323,15 +322,7 @@ export class Findings {
       finding,
       recorded,
       cause,
-      formerId: numbered(
-        idOf(cause.formerKind ?? kind),
-        this.all.map(({ formerId }) => formerId),
-      ),
-      renamed: released && {
-        id: numbered(idOf(released.kind), releasedIds(this.all)),
-        exactId: exactIdOf(idOf(released.kind), { ...cause, level: released.level ?? level }),
-      },
-      asError: asError === undefined ? undefined : [exactIdOf(idOf(asError), { ...cause, level: 'error' }), idOf(asError)],
+      reservedId: refines && numbered(idOf(refines), reservedIds(this.all)),
       code: codeOf(finding, cause),
       round: this.round,
       key: keyOf(planned),

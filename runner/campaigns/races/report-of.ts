@@ -6,6 +6,7 @@ import { acceptedPathOf } from '../../files/accepted.js';
 import { type Located, oneOfEachCode } from './same-code.js';
 import { type Explored, untestedId } from './search/tally.js';
 import { currentOrigin } from '../../files/current-origin.js';
+import { mayNameFinding } from '../../stored/accepted.js';
 
 export const EXIT_OF_VERDICT = { violation: EXIT.bug, pass: EXIT.clean, unknown: EXIT.undecided } as const;
 const NOTHING_WRITES = 'anything at all, because no request writes; add one that does';
@@ -16,12 +17,8 @@ const NOTHING_RACED = 'any race, because no trial of one has tested what it was 
 export type Accepted = ReadonlyMap<string, string>;
 
 export interface Saved extends Located {
-  /** Its id in 0.3.0. */
-  readonly formerId: string;
-  /** Its ids in 0.4.0, if it had another kind or level there. */
-  readonly renamed?: { readonly id: string; readonly exactId: string } | undefined;
-  /** Its ids in 0.5.0, if it was an error there. */
-  readonly asError?: readonly string[] | undefined;
+  /** The id that it would have under the kind that it refines. No later finding gets that one. */
+  readonly reservedId?: string | undefined;
 }
 
 export interface Searched {
@@ -42,8 +39,8 @@ export interface Searched {
 }
 
 /** Those under which it may be accepted, the most exact first. */
-function idsOf({ finding: { id, exactId = id }, formerId, renamed, asError = [] }: Saved): readonly string[] {
-  const ids = [exactId, renamed?.exactId ?? exactId, id, renamed?.id ?? id, formerId, ...asError];
+function idsOf({ finding: { id, exactId = id } }: Saved): readonly string[] {
+  const ids = [exactId, id];
   return [...ids, ...ids.map((one) => masked(one))];
 }
 
@@ -75,7 +72,15 @@ export function withAllAccepted(all: readonly Saved[], accepted: Accepted, reaso
 function unmatchedNotes({ file, unmatched }: Searched, saved: readonly Saved[], accepted: Accepted): readonly string[] {
   const found = saved.flatMap(idsOf);
   const gone = [...accepted.keys()].filter((id) => !found.includes(id));
-  return [...unmatched.map(({ note }) => note), ...gone.map((id) => `${acceptedPathOf(file)} accepts ${id}, which was not found`)];
+  const open = findingsOf(saved, accepted).filter((finding) => finding.accepted === undefined);
+  const noteOf = (stored: string): string => {
+    const entries = open
+      .filter(({ id }) => mayNameFinding(stored, id))
+      .map(({ id, exactId = id }) => `${JSON.stringify(exactId)}: ${JSON.stringify(accepted.get(stored))}`);
+    const replacement = entries.length === 0 ? '' : `. If it meant one of these, replace it with: ${entries.join(', ')}`;
+    return `${acceptedPathOf(file)} accepts ${stored}, which was not found${replacement}`;
+  };
+  return [...unmatched.map(({ note }) => note), ...gone.map(noteOf)];
 }
 
 /** What a finished search was meant to check, and had nothing to judge for. */

@@ -117,8 +117,8 @@ export class Reporting {
   }
 
   savedOf(found: Found): Saved {
-    const { finding, formerId, renamed, asError, code } = found;
-    return { finding: { ...finding, ...this.#cases.get(found) }, formerId, renamed, asError, code };
+    const { finding, reservedId, code } = found;
+    return { finding: { ...finding, ...this.#cases.get(found) }, reservedId, code };
   }
 
   /** Adds the open ones to the file of accepted findings. Throws UsageError. */

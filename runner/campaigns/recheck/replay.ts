@@ -5,7 +5,7 @@ import type { Run } from '../../../src/core/run.js';
 import type { Recheck } from './recheck.js';
 import { type Expected, failsAlike, verdictOf } from '../../runs/case-verdict.js';
 import type { LoggedComparison } from '../../runs/logged-run.js';
-import { signatureOf, unmaskedSignatureOf } from '../../runs/signature.js';
+import { signatureOf } from '../../runs/signature.js';
 import { MASK } from '../../../src/core/secrets/known-secrets.js';
 
 /**
@@ -24,7 +24,7 @@ export interface Replayed {
   readonly differs?: FirstDifference;
   /** Files of the project that the programs read, and that have changed since the case was saved. Absent if there are none. */
   readonly changedFiles?: readonly string[];
-  /** What saved the case, if that was another version, commit, Node or platform. Null for versions before 0.6.0, which did not say. */
+  /** What saved the case, if that was another version, commit, Node or platform. Null if the file does not say. */
   readonly savedBy?: Origin | null;
   /** The command that replays the case on the Node that saved it, if the run differs and this is another. */
   readonly onLoggedNode?: string;
@@ -55,6 +55,8 @@ export function judgeReplay(expected: Expected, run: Run): Replayed {
     return { outcome: 'changed', explanation: `${what} is gone, and there is another failure: ${signatureOf(run)} (${hashes})` };
   }
   if (sameEvents) return { outcome: 'reproduced', explanation: `${what} again, after the same events (${hashes})` };
+  if (expected.traceHash === '')
+    return { outcome: 'drifted', explanation: `${what} again; the case has no hash to compare its events with` };
   const why = run.verdict === 'nondeterminism' ? ': the program is not deterministic' : '';
   return { outcome: 'drifted', explanation: `${what} again, after other events (${hashes})${why}` };
 }
@@ -87,8 +89,9 @@ export function judgeOtherRun({ verdict, traceHash }: Run): Replayed {
 function failsAgain(expected: Expected, run: Run): boolean {
   if (run.verdict === 'pass') return expected.verdict === 'pass';
   const failures = run.violations.length === 0 ? [run] : run.violations.map((violation) => ({ ...run, violations: [violation] }));
-  const verdicts = failures.flatMap((failure) => [verdictOf(failure), { ...verdictOf(failure), signature: unmaskedSignatureOf(failure) }]);
-  return verdicts.some((verdict) => failsAlike(expected, verdict));
+  // The case may come from a machine on which a credential was not known as one.
+  const saved = [expected, { ...expected, signature: masked(expected.signature, () => '#') }];
+  return failures.some((failure) => saved.some((one) => failsAlike(one, verdictOf(failure))));
 }
 
 /** The first line in which two logs differ. `saved` may be cut at its end, and masked. */

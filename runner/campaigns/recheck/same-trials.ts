@@ -51,7 +51,7 @@ class SameTrials implements Share {
 }
 
 /**
- * For a case without an identity, as those before 0.7.0: such as `left a state that no serial order leaves`. The requests before it may be in
+ * For a case without an identity: such as `left a state that no serial order leaves`. The requests before it may be in
  * another order, and the data after it renamed.
  */
 function storedProblem({ signature }: Expected, names: readonly string[]): string {

@@ -42,22 +42,20 @@ export class CheckTally {
   /** @param scenarios those of the storm */
   figures(scenarios: readonly Scenario[], { specified, mappings = [] }: Catalogue): Pick<StormReport, 'checks'> {
     if (this.#runs === 0) return {};
-    const declared = new Map<string, Pick<InvariantFigures, 'statement' | 'spec' | 'isFormerName'>>();
+    const declared = new Map<string, Pick<InvariantFigures, 'statement' | 'spec'>>();
     for (const invariant of scenarios.flatMap(({ invariants }) => invariants)) {
       declared.set(invariant.id, invariant);
-      const former = invariant.rows?.areFormerNames && { isFormerName: true as const };
-      for (const [id, statement] of Object.entries(invariant.rows?.statements ?? {})) declared.set(id, { statement, ...former });
+      for (const [id, statement] of Object.entries(invariant.rows?.statements ?? {})) declared.set(id, { statement });
     }
     declared.delete(STATED_CHECKS);
     const ids = [...new Set([...declared.keys(), ...this.#invariants.keys()])].sort();
     const invariants = ids.map((id): InvariantFigures => {
-      const { statement, spec, isFormerName } = declared.get(id) ?? {};
+      const { statement, spec } = declared.get(id) ?? {};
       const { exercised = 0, violated = 0, first } = this.#invariants.get(id) ?? {};
       return {
         id,
         ...(statement === undefined ? {} : { statement }),
         ...(spec === undefined ? {} : { spec }),
-        ...(isFormerName && { isFormerName }),
         runsExercised: exercised,
         runsViolated: violated,
         ...(first === undefined ? {} : { example: { scenario: first.scenario, seed: first.seed } }),

@@ -7,8 +7,7 @@ import { seedAfter } from '../../cases/seed.js';
 import { scenarioOfSeed } from '../../cases/seed-scenario.js';
 import { flagWords, toolCommand } from '../../../reports/shell-command.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
-import { HASH_VERSION, type HashVersion } from '../../../src/core/trace.js';
-import { HASH_VERSION_SCHEMA, SEED_SCHEMA } from '../../cases/stored-fields.js';
+import { SEED_SCHEMA } from '../../cases/stored-fields.js';
 
 /** Is stored with the results. A storm can only be resumed with an equal plan. */
 export interface Plan {
@@ -30,8 +29,6 @@ export interface Plan {
   readonly ownFaults?: boolean | undefined;
   /** Per cent of the runs that branch from an earlier run instead of drawing a case. */
   readonly guided?: number | undefined;
-  /** Of the trace hashes in its results; the latest by default. It is no setting: a resumed storm keeps its own. */
-  readonly hashVersion?: HashVersion | undefined;
 }
 
 export const GUIDED_MAX = 90;
@@ -48,7 +45,6 @@ const PLAN_FIELDS = z.strictObject({
   modules: z.array(z.string()).optional(),
   ownFaults: z.boolean().optional(),
   guided: z.int().min(1).max(GUIDED_MAX).optional(),
-  hashVersion: HASH_VERSION_SCHEMA,
 });
 
 export const PLAN_SCHEMA = PLAN_FIELDS.refine(({ scenarios, mix }) => mix === undefined || mix.length === scenarios.length);
@@ -60,7 +56,7 @@ export function settingThatDiffers(
 ): { readonly name: keyof Plan; readonly there: string; readonly here: string } | undefined {
   for (const name of Object.keys({ ...asked, ...stored }) as (keyof Plan)[]) {
     const [there, here] = [JSON.stringify(stored[name] ?? null), JSON.stringify(asked[name] ?? null)];
-    if (there !== here && name !== 'hashVersion') return { name, there, here };
+    if (there !== here) return { name, there, here };
   }
   return undefined;
 }
@@ -144,12 +140,11 @@ export const caseAt = (plan: Plan, position: number, catalogue: Catalogue): Case
 
 /** The case of any seed and scenario, with the faults and the bug of a storm. */
 export function caseOf(plan: Plan, { scenario, seed }: ReturnType<typeof runAt>, catalogue: Catalogue): Case {
-  const drawn = draw(seed, find('scenario', catalogue.scenarios, scenario), {
+  return draw(seed, find('scenario', catalogue.scenarios, scenario), {
     faults: catalogue.faults,
     ...(plan.ownFaults === true ? {} : { profile: plan.profile }),
     ...(plan.bug === null ? {} : { bug: plan.bug }),
   });
-  return { ...drawn, hashVersion: plan.hashVersion ?? HASH_VERSION };
 }
 
 /** The command that runs one seed of a storm again. */

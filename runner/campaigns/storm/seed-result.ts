@@ -3,7 +3,6 @@ import { z } from 'zod';
 import { plannedNeedsOf } from '../../../src/core/planned-needs.js';
 import { CROSS_CHECK_RESULTS, type SpecCrossCheck } from '../../../reports/cross-check.js';
 import { resultsOf } from '../../../reports/overview/checks.js';
-import { FORMER_INVARIANT_IDS } from '../../../src/core/former-fields.js';
 import { type Case, type Run, type Seed, VERDICTS, type Verdict } from '../../../src/core/run.js';
 import { type Catalogue, isBuiltIn } from '../../../src/core/catalogue.js';
 import { withoutReferences } from '../../../src/core/secrets/references.js';
@@ -12,12 +11,10 @@ import { CASE_SCHEMA } from '../../cases/case-file.js';
 import { caseAt, type Plan } from './plan.js';
 import { SEED_SCHEMA } from '../../cases/stored-fields.js';
 import type { DeterminismOutcome } from '../determinism/determinism.js';
-import { placeIdentity } from '../../../src/core/failure-identity.js';
-import { asBeforeSteps, failedCheckOf, identityOf } from '../../runs/case-verdict.js';
+import { failedCheckOf, identityOf } from '../../runs/case-verdict.js';
 import { messageOf, signatureOf } from '../../runs/signature.js';
 import { formKindOf, isKnownByFields, kindOfSignature } from './causes/kind.js';
 import type { StepSightings } from './step-coverage.js';
-import { upgradedCase } from '../../stored/case.js';
 
 export interface SeedResult {
   /** Position in the plan. */
@@ -34,12 +31,12 @@ export interface SeedResult {
   readonly signature: string | null;
   /** The signature with its numbers and ids. */
   readonly message?: string | undefined;
-  /** See `causes/kind.ts`. Absent before 0.6.0. */
+  /** See `causes/kind.ts`. Where it was not recorded, the signature gives it. */
   readonly kind?: string | undefined;
-  /** Its kind up to 0.8.0, if it has no place and that kind came from its message. */
+  /** The kind that its message alone would give it, if that is another one. An id with it accepts the failure while no other kind shares it. */
   readonly wordedKind?: string | undefined;
-  /** Its kind in 0.6.0, and the lines of its place. Absent if it has no place. */
-  readonly placed?: { readonly formerKind: string; readonly placeKind?: string | undefined; readonly lines: readonly string[] } | undefined;
+  /** The failing line of the user's code and its callers. */
+  readonly place?: readonly string[] | undefined;
   readonly identity?: string | undefined;
   /** See `Case.past`. Only a rerun has it. */
   readonly past?: readonly string[] | undefined;
@@ -53,7 +50,7 @@ export interface SeedResult {
   readonly reached: readonly string[];
   /** Goals that an open-ended scenario stated in this run and did not reach. Other scenarios declare theirs. */
   readonly missed?: readonly string[] | undefined;
-  /** The invariants and stated checks that had something to check, and were judged. Absent in the results of versions before 0.5.0. */
+  /** The invariants and stated checks that had something to check, and were judged. Absent if that was not recorded. */
   readonly exercised?: readonly string[] | undefined;
   /** Checks that the simulation stated in this run and never decided. Scenarios declare their invariants. */
   readonly undecided?: readonly string[] | undefined;
@@ -111,13 +108,10 @@ export const SEED_RESULT_SCHEMA = z.strictObject({
   message: z.string().optional(),
   kind: z.string().optional(),
   wordedKind: z.string().optional(),
-  placed: z.strictObject({ formerKind: z.string(), placeKind: z.string().optional(), lines: z.array(z.string()).readonly() }).optional(),
+  place: z.array(z.string()).readonly().optional(),
   identity: z.string().optional(),
   past: z.array(z.string()).readonly().optional(),
-  invariant: z
-    .string()
-    .transform((id) => FORMER_INVARIANT_IDS.get(id) ?? id)
-    .nullable(),
+  invariant: z.string().nullable(),
   drawn: z.array(z.string()),
   fired: z.array(z.string()),
   absences: z.array(z.string()).optional(),
@@ -138,10 +132,7 @@ export const SEED_RESULT_SCHEMA = z.strictObject({
   twin: z.string().nullable(),
   tried: z.array(z.string()).optional(),
   steps: z.partialRecord(z.enum(['seen', 'crashed', 'paused', 'isolated']), z.array(z.string())).optional(),
-  case: z
-    .preprocess(upgradedCase, CASE_SCHEMA)
-    .transform((run) => run as Case)
-    .optional(),
+  case: CASE_SCHEMA.transform((run) => run as Case).optional(),
 });
 
 /** What a storm keeps in memory of a run that failed. */
@@ -156,7 +147,7 @@ export const FAILURE_SCHEMA = z.object(SEED_RESULT_SCHEMA.shape).pick({
   message: true,
   kind: true,
   wordedKind: true,
-  placed: true,
+  place: true,
   identity: true,
   past: true,
   tlc: true,
@@ -171,21 +162,14 @@ export type Failure = Pick<SeedResult, keyof typeof FAILURE_SCHEMA.shape | 'case
 function failureOf(
   run: Pick<Run, 'verdict' | 'violations' | 'reason' | 'thrown' | 'assertion' | 'case'>,
   isOfKelpie = false,
-): Pick<SeedResult, 'message' | 'kind' | 'wordedKind' | 'placed' | 'identity'> {
-  const formerKind = formKindOf(run);
+): Pick<SeedResult, 'message' | 'kind' | 'wordedKind' | 'place' | 'identity'> {
+  const wordedKind = formKindOf(run);
   const identity = identityOf(run);
   const { place } = failedCheckOf(run);
   const hasFields = place !== undefined || isKnownByFields(run, isOfKelpie);
-  const kindOf = (id: string | undefined): string => (hasFields && id ? formerKind.slice(0, -id.length) + id : formerKind);
-  const kind = kindOf(identity);
-  const placeKind = kindOf(identityOf(run, placeIdentity));
-  const lines = run.violations[0]?.step?.lines;
-  if (lines !== undefined) {
-    const shared = failureOf(asBeforeSteps(run), isOfKelpie).kind ?? kind;
-    return { message: messageOf(run), kind, placed: { formerKind: shared, placeKind: shared, lines }, identity };
-  }
-  const placed = place && { formerKind, ...(placeKind !== kind && { placeKind }), lines: place.lines };
-  return { message: messageOf(run), kind, ...(!place && kind !== formerKind && { wordedKind: formerKind }), placed, identity };
+  const kind = hasFields && identity ? wordedKind.slice(0, -identity.length) + identity : wordedKind;
+  const lines = run.violations[0]?.step?.lines ?? place?.lines;
+  return { message: messageOf(run), kind, ...(kind !== wordedKind && { wordedKind }), place: lines, identity };
 }
 
 export function resultOf(run: Run, position: number, catalogue?: Catalogue): SeedResult {
@@ -251,7 +235,7 @@ export function afterCheck(result: SeedResult, outcome: DeterminismOutcome): See
     message: outcome.signature,
     kind: kindOfSignature(outcome.signature, 'nondeterminism', []),
     wordedKind: undefined,
-    placed: undefined,
+    place: undefined,
     identity: undefined,
     invariant: null,
     twin: outcome.report,

@@ -23,19 +23,17 @@ import type { Caveat } from '../../../src/core/run.js';
 import { restored } from '../../../src/core/secrets/references.js';
 import { MASK } from '../../../src/core/secrets/known-secrets.js';
 import { InputRecord } from '../input-record.js';
+import { upgradedBatch, upgradedHeader } from '../../stored/storm.js';
 
 const VERSION = 2;
 const RESULTS = 'results.jsonl';
 const HEADER = z.strictObject({
   format: z.literal('kelpie-dst-storm'),
   version: z.literal(VERSION),
-  /** Absent before 0.6.0. */
   origin: ORIGIN_SCHEMA.optional(),
-  /** It names no version of the hash before 0.7.0. */
-  plan: PLAN_SCHEMA.transform((plan): Plan => ({ ...plan, hashVersion: plan.hashVersion ?? 1 })),
-  /** The digest of the user's project. Absent for built-in scenarios, and before 0.3.0. */
+  plan: PLAN_SCHEMA,
+  /** Digests of the user's project. Absent for built-in scenarios, and if they were not recorded. */
   code: z.string().optional(),
-  /** Absent before 0.4.0. */
   sources: z.string().optional(),
 });
 export const BATCH_SCHEMA = z.strictObject({
@@ -53,9 +51,7 @@ export class Store {
   caveat: Caveat | undefined;
   /** Of the command that began the storm. */
   origin: Origin | undefined;
-  /** Of a resumed storm. */
-  hashVersion: Plan['hashVersion'];
-  /** Undefined for built-in scenarios, and for a storm from before 0.8.0. */
+  /** Undefined for built-in scenarios, and for a storm without such a record. */
   #inputs: InputRecord | undefined;
   #descriptor: number | undefined;
 
@@ -104,7 +100,6 @@ export class Store {
       );
     }
     store.origin = stored.origin;
-    store.hashVersion = stored.plan.hashVersion;
     const inputs = project === undefined ? undefined : new InputRecord(folder, project);
     store.#inputs = inputs?.exists === true ? inputs : undefined;
     const upgrade = upgradeSince(stored.origin);
@@ -203,7 +198,7 @@ function upgradeSince(begun: Origin | undefined): Caveat | undefined {
 
 async function readHeader(folder: string): Promise<z.infer<typeof HEADER>> {
   const path = join(folder, 'storm.json');
-  const parsed = HEADER.safeParse(parseJson(await readFile(path, 'utf8')));
+  const parsed = HEADER.safeParse(upgradedHeader(parseJson(await readFile(path, 'utf8'))));
   if (!parsed.success)
     throw new UsageError(`'${path}' is damaged, or another version of kelpie-dst wrote it; begin a new storm in another directory`);
   return parsed.data;
@@ -221,7 +216,7 @@ async function readBatches(folder: string, plan: Plan, onBatch: (batch: StoredBa
     number++;
     const end = whole + Buffer.byteLength(line) + 1;
     if (end > size) break;
-    const parsed = BATCH_SCHEMA.safeParse(parseJson(line));
+    const parsed = BATCH_SCHEMA.safeParse(upgradedBatch(parseJson(line), plan.modules === undefined));
     if (!parsed.success) throw new UsageError(`line ${number} of '${path}' is damaged; delete it, and --resume repeats its runs`);
     if (!areOf(plan, parsed.data.results)) {
       throw new UsageError(`line ${number} of '${path}' has a run of another storm; delete it, and --resume runs what is missing`);

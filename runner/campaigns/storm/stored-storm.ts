@@ -4,12 +4,13 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import type { StormReport } from '../../../reports/storm-report.js';
 import { UsageError } from '../../../src/core/usage-error.js';
-import { CROSS_CHECK_SCHEMA, joinedCrossChecks } from '../cross-check/stored.js';
+import { CHECKED_RUN_SCHEMA, CROSS_CHECK_SCHEMA, joinedCrossChecks } from '../cross-check/stored.js';
 import { type Plan, settingThatDiffers, wholePosition } from './plan.js';
 import type { EffectCheck } from './fault-effects.js';
 import { parseJson, Store } from './store.js';
 import { Tally } from './tally.js';
 import type { Stopped } from './storm-options.js';
+import { type Objection, upgradedReport } from '../../stored/storm.js';
 
 export interface StoredStorm {
   /** The plan of the whole storm when there are several shards. */
@@ -27,17 +28,19 @@ export interface StoredStorm {
   /** Absent when no storm tried. */
   readonly faultEffects?: readonly EffectCheck[];
   readonly tlc: StormReport['tlc'];
+  readonly objections: readonly Objection[];
 }
 
-/** What is not in the stored results. Reports of 0.1.0 have only the former name of `withoutEffect`, and later ones have both names. */
+/** What is not in the stored results. */
 const REPORT = z.object({
   stopped: z.enum(['budget', 'fail-fast', 'interrupted', 'queue-lost']).nullable(),
   seeds: z.int().min(0),
   wallMs: z.number().min(0),
   seedsPerSecond: z.number().min(0),
-  impotent: z.array(z.string()).nullable(),
+  withoutEffect: z.array(z.string()).nullable(),
   machines: z.array(z.object({ name: z.string(), runs: z.int().min(0) })).optional(),
   tlc: CROSS_CHECK_SCHEMA.optional(),
+  objections: z.array(CHECKED_RUN_SCHEMA.extend({ module: z.string(), reason: z.string() })),
   faults: z.array(z.object({ id: z.string(), seedsFired: z.int().min(0) })),
 });
 
@@ -87,6 +90,7 @@ export async function readStorms(folders: readonly string[]): Promise<StoredStor
     missingShards: missingShardsOf(plans),
     tally,
     tlc: joinedCrossChecks(known.flatMap(({ tlc }) => tlc ?? [])),
+    objections: known.flatMap(({ objections }) => objections),
     stopped: ENDS.find((end) => reports.some((report, at) => stoppedOf(report, runsIn[at] ?? 0) === end)),
     wallMs: known.reduce((sum, { wallMs }) => sum + wallMs, 0),
     runs: known.reduce((sum, { wallMs, seedsPerSecond }) => sum + (seedsPerSecond * wallMs) / 1_000, 0),
@@ -122,9 +126,7 @@ function wholePlan(folders: readonly string[], plans: readonly Plan[]): Plan {
       throw new UsageError(`'${sameShard}' and '${folder}' both have shard ${plan.shard.index} of ${plan.shard.of}; name each shard once`);
     seen.set(plan.shard.index, folder);
   }
-  // No command may carry a hash that a seed cannot repeat.
-  const oldest = plans.find(({ hashVersion }) => hashVersion === 1) ?? first;
-  return { ...oldest, shard: { index: 1, of: 1 } };
+  return { ...first, shard: { index: 1, of: 1 } };
 }
 
 /** Undefined when the storm wrote no report. */
@@ -136,19 +138,19 @@ async function reportIn(folder: string): Promise<Report | undefined> {
   } catch {
     return undefined;
   }
-  const parsed = REPORT.safeParse(parseJson(text));
+  const parsed = REPORT.safeParse(upgradedReport(parseJson(text)));
   if (!parsed.success) throw new UsageError(`'${path}' is not the report of a storm; delete it, and this command works without it`);
   return parsed.data;
 }
 
 /** A fault has an effect when it had one in any shard. */
 function faultEffectsOf(reports: readonly Report[]): readonly EffectCheck[] | undefined {
-  const tried = reports.flatMap(({ impotent: withoutEffect, faults }) =>
+  const tried = reports.flatMap(({ withoutEffect, faults }) =>
     withoutEffect === null
       ? []
       : faults.filter(({ seedsFired }) => seedsFired > 0).map(({ id }) => ({ id, hadEffect: !withoutEffect.includes(id) })),
   );
-  if (reports.length === 0 || reports.some(({ impotent: withoutEffect }) => withoutEffect === null)) return undefined;
+  if (reports.length === 0 || reports.some(({ withoutEffect }) => withoutEffect === null)) return undefined;
   const ids = [...new Set(tried.map(({ id }) => id))].sort();
   return ids.map((id) => {
     const own = tried.filter((one) => one.id === id);

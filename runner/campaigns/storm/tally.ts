@@ -3,7 +3,6 @@
  * not grow with the number of runs that pass.
  */
 import { EXIT } from '../../../src/core/run.js';
-import { sharedIdCaveats } from '../../../reports/failure-groups.js';
 import { failsCoverage, type FaultFigures, newFailuresOf, type StormReport, whyUndecided } from '../../../reports/storm-report.js';
 import { VisitCounts, type Visits } from '../../spec-checking/conformance/visits.js';
 import { FollowedTally } from '../cross-check/followed-tally.js';
@@ -18,7 +17,7 @@ import { type Plan, runsOf } from './plan.js';
 import { type FiredRun, RUNS_WITHOUT_FAULT_MAX, type EffectCheck } from './fault-effects.js';
 import { StepTally } from './step-coverage.js';
 import type { Failure, SeedResult } from './seed-result.js';
-import type { Acceptance } from './causes/acceptance.js';
+import { type Acceptance, replacementCaveats } from './causes/acceptance.js';
 import { Failures, type Grouping, type FailureCommands } from './causes/failures.js';
 import { CaveatCounts } from '../../runs/caveat-counts.js';
 import { Unmet } from '../../runs/unmet.js';
@@ -30,7 +29,7 @@ import { hashFlag } from '../../runs/logged-run.js';
 const DRAWN_MIN = 5;
 
 export interface Session {
-  /** Of the command that began the storm. Absent if that was before 0.6.0. */
+  /** Of the command that began the storm. Absent if it was not recorded. */
   readonly origin?: Origin | undefined;
   readonly stopped: Stopped | undefined;
   /** Wall time of this session, and how many runs it did. */
@@ -140,7 +139,7 @@ export class Tally {
     const isWhole = catalogue.isPartial !== true && catalogue.scenarios.every(({ id }) => this.#scenarios.has(id));
     const shared = isWhole ? [] : catalogue.invariants.map(({ id }) => id);
     const { failed, undecided, caveats: unmet } = this.#unmet.shortfall({ scenarios, shared, isTest: false });
-    const caveats = [...this.#caveats.all(), ...unmet, ...sharedIdCaveats(kinds)];
+    const caveats = [...this.#caveats.all(), ...unmet, ...replacementCaveats(kinds, acceptance)];
     const steps = this.#steps.figures();
     const needsPass = (id: string): boolean => scenarios.some((one) => one.id === id && one.needsPassingRun !== false);
     const withoutPass = ran.filter(({ id, seeds, failed }) => seeds > 0 && failed === seeds && needsPass(id)).map(({ id }) => id);
@@ -255,7 +254,7 @@ export function reproduceOf({ scenario, seed, verdict, case: guided, past, tlc }
 function failureCommands(failure: Failure, { commandOf, origin }: Session): FailureCommands {
   const reproduce = reproduceOf(failure, commandOf);
   const isRepeatable = failure.traceHash !== '' && failure.verdict !== 'nondeterminism' && failure.case === undefined;
-  // The seed of an earlier version is repeated with that version, which may not know the flag.
+  // The flag needs the version of Node that made the hash.
   if (!isRepeatable || origin?.node === undefined) return { reproduce };
   return { reproduce, reproduceWithHash: `${reproduce} ${hashFlag({ hash: failure.traceHash, node: origin.node })}` };
 }

@@ -3,7 +3,7 @@ import type { InferredOptionTypes } from 'yargs';
 import { HANG_TIMEOUT_MS } from '../../runs/stall.js';
 import type { Help } from '../command.js';
 import { DEBUG_FLAGS, LOGS_FLAG } from '../debug-flags.js';
-import { COLOUR_FLAG, formerName, HTML_FLAG, JSON_FLAG, once, PAST_FLAG, PROFILE_FLAG, VERBOSE_FLAG, WHEN_FLAG } from '../flags.js';
+import { COLOUR_FLAG, HTML_FLAG, JSON_FLAG, once, PAST_FLAG, PROFILE_FLAG, VERBOSE_FLAG, WHEN_FLAG } from '../flags.js';
 import { tlcFlags } from '../tlc-flags.js';
 import { HASH_FLAG } from '../../runs/logged-run.js';
 
@@ -33,13 +33,11 @@ export const RUN_FLAGS = {
   past: PAST_FLAG,
   ...tlcFlags('Have TLC confirm the steps of the run against the TLA+ specs; needs Java'),
   'check-determinism': {
-    alias: formerName('twin'),
     type: 'boolean',
     default: false,
     describe: 'Run it again in another process, after other seeds, in another time zone and locale, and compare event by event',
   },
   'fault-effects': {
-    alias: formerName('potency'),
     type: 'boolean',
     default: false,
     describe: 'Run it again without each fault that fired, and say which ones mattered',

@@ -2,7 +2,6 @@
 import { jsonDocument } from '../../../reports/json-document.js';
 import type { RunReportInput } from '../../../reports/reporter.js';
 import type { TerminalOptions } from '../../../reports/terminal.js';
-import { formerPartKind } from '../../../src/core/former-fields.js';
 import { type Necessity, NECESSITY_SEEDS } from '../../campaigns/shrink/necessity.js';
 import type { Shrunk } from '../../campaigns/shrink/shrinking.js';
 import { shrunkText } from '../../campaigns/shrink/shrunk-text.js';
@@ -62,7 +61,7 @@ export async function report(result: Result, { args, path, project, scenario, pa
 function documentOf(shrunk: Shrunk, rows: readonly Necessity[], input: RunReportInput, path: string): string {
   const { fromSeed, from, to, runs, cutShort } = shrunk;
   const necessity = rows.map(({ kind, what, verdict, failsAlike, failing }) => ({
-    kind: formerPartKind(kind),
+    kind,
     what,
     ownSeed: { verdict: verdict.verdict, invariant: verdict.invariant, failsAlike },
     failing,

@@ -60,8 +60,7 @@ export async function beginOrResume(joined: Joined): Promise<Begun> {
   await exploreFirst(signal, project.catalogue);
   if (shared !== undefined) await handIn(kept, gathered, shared);
   const ends = shared === undefined ? signal : AbortSignal.any([signal, shared.lost]);
-  const continued = { ...plan, hashVersion: store?.hashVersion ?? plan.hashVersion };
-  return { ...joined, plan: continued, store, ends, runsBefore: tally.runs, begunMs: performance.now() };
+  return { ...joined, plan, store, ends, runsBefore: tally.runs, begunMs: performance.now() };
 }
 
 async function storeOf(args: StormArguments, plan: Plan, onBatch: (batch: StoredBatch) => void): Promise<Store | undefined> {

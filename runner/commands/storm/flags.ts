@@ -2,7 +2,7 @@
 import type { InferredOptionTypes } from 'yargs';
 import { RERUNS_DEFAULT, RERUNS_PER_ACCEPTABLE } from '../../campaigns/storm/causes/examine.js';
 import type { Help } from '../command.js';
-import { COLOUR_FLAG, formerName, JSON_FLAG, once, PROFILE_FLAG, RUNS_FLAG, STORM_VERBOSE_FLAG, WORKERS_FLAG } from '../flags.js';
+import { COLOUR_FLAG, JSON_FLAG, once, PROFILE_FLAG, RUNS_FLAG, STORM_VERBOSE_FLAG, WORKERS_FLAG } from '../flags.js';
 import { tlcFlags } from '../tlc-flags.js';
 
 export const SEEDS_DEFAULT = 1_000;
@@ -60,7 +60,6 @@ export const STORM_FLAGS = {
   resume: { type: 'boolean', default: false, describe: 'Continue the interrupted storm in --out' },
   ...tlcFlags('Have TLC judge the runs against the TLA+ specs; needs Java'),
   'check-determinism': {
-    alias: formerName('twin'),
     type: 'boolean',
     default: false,
     describe: `Repeat and compare every run, instead of one in ${CHECKED_ONE_IN}`,

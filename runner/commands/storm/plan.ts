@@ -12,7 +12,6 @@ import { parseSeed } from '../../cases/seed.js';
 import { printError } from '../../output/print.js';
 import { oneOf, runsAsked, shardOf, wholeNumber } from '../flags.js';
 import { SEEDS_DEFAULT, type StormArguments } from './flags.js';
-import { HASH_VERSION } from '../../../src/core/trace.js';
 
 const SEEDS_MAX = 100_000_000;
 
@@ -55,7 +54,6 @@ export async function planOf(args: StormArguments, { catalogue, scenarios, mix, 
     ...(spread === undefined ? {} : { seeds: Math.max(...spread), spread }),
     shard: args.shard === undefined ? { index: 1, of: 1 } : shardOf(args.shard),
     ...(guided === 0 ? {} : { guided }),
-    hashVersion: HASH_VERSION,
     ...(workers.catalogueUrl === BUILT_IN_URL
       ? {}
       : { modules: scenarios.map(({ id }) => flagOf(id)), ownFaults: args.profile === undefined }),

@@ -2,7 +2,6 @@
 import type { Fault } from '../../../src/core/fault.js';
 import type { KnownBug } from '../../../src/core/known-bug.js';
 import type { Scenario } from '../../../src/core/scenario.js';
-import { currentScenario } from '../../cases/former-names.js';
 import { simulate } from '../../../src/sim/simulate.js';
 import { explain } from '../../../reports/explain.js';
 import { pageSource } from '../../../reports/page/page-source.js';
@@ -23,10 +22,8 @@ async function answerTo({ run, ...rest }: SimulationOrder, { scenarios, faults, 
   if (scenario === undefined) return { kind: 'refused', reason: `this page does not have the scenario '${run.scenario}'` };
   const bug = bugs.find(({ id }) => id === run.bug);
   await scenario.prepare?.();
-  // After that, because a simulation knows only then what it offers.
-  const current = currentScenario<Scenario>(scenario);
   const simulated = await simulate(run, {
-    scenario: current,
+    scenario,
     faults,
     record: true,
     recorder: describerOf(scenario, events),

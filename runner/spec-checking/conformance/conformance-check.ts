@@ -177,7 +177,6 @@ class Part implements Instances<LoggedStep> {
       states: this.#observations === 0 ? 0 : this.coverage().states.count(),
       divergences: this.#divergences,
       instances: this.#instances.size,
-      walks: this.#instances.size,
       left: Object.fromEntries([...this.#left].sort(([a], [b]) => (a < b ? -1 : 1))),
     };
   }
@@ -235,7 +234,6 @@ export function mistakeOf(module: string, { body, text, at, node, index }: Trace
   return {
     invariant: module,
     statement,
-    promise: statement,
     expected: `a step of ${module}, or an event that the mapping skips`,
     seen: `an error at the event ${body.type}${text === undefined ? '' : ` '${text}'`}: ${error instanceof Error ? error.message : String(error)}; correct the mapping, or add the step to the spec or its constants`,
     atMicros: at,
@@ -253,7 +251,6 @@ function violationOf({ module, instance, observation, steps, after, variables, s
   return {
     invariant: module,
     statement,
-    promise: statement,
     expected: `one of ${allowed.slice(0, ALLOWED_SHOWN_MAX).join(', ')}${more}, in ${where} with ${summaryText(variables)}`,
     seen: `${observation} by ${event.body.type}, in the instance ${instance} ${before}`,
     atMicros: event.at,

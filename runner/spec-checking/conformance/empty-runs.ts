@@ -15,7 +15,6 @@ function unexercised({ module, eventTypes, readsLog }: Mapping, types: ReadonlyS
   return {
     invariant: module,
     statement,
-    promise: statement,
     expected: `a step of ${module}`,
     seen: `the mapping observed nothing: ${why}, or set allowEmptyRuns if a run may have no step`,
     atMicros: last?.at ?? 0,
@@ -29,7 +28,6 @@ function strayStep(module: string, modules: readonly string[], { at, index }: Tr
   return {
     invariant: module,
     statement,
-    promise: statement,
     expected: `a step of ${modules.join(' or ')}`,
     seen: `a step names the spec ${JSON.stringify(spec)}; correct the name, add that spec, or set allowEmptyRuns to leave such steps out`,
     atMicros: at,

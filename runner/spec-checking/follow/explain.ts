@@ -129,7 +129,7 @@ export async function explainAll(
   const reasons = await probed(follower, instances, names, tlc);
   const notOffered = instances.filter((_, at) => reasons[at]?.isNotOffered === true);
   if (notOffered.length === 0 || follower.avoidsCopies) return reasons;
-  // With the logged arguments themselves, a conjunct may say what is wrong with them. The ids of 0.8.0 derive from that reason too.
+  // With the logged arguments themselves, a conjunct may say what is wrong with them.
   const closer = await probed({ ...follower, avoidsCopies: true }, notOffered, names, tlc);
   return instances.map((lines, at) => closer[notOffered.indexOf(lines)] ?? reasons[at]);
 }
@@ -169,8 +169,8 @@ async function probed(
   return found.map(({ best, shown, bestState, last, lastShown }, at) => {
     const line = instances[at]?.split('\n').at(-1) ?? '';
     const reason = probe.parts[best]?.part(shown, line);
-    const former = last === best ? undefined : probe.parts[last]?.part(lastShown, line);
+    const ofLast = last === best ? undefined : probe.parts[last]?.part(lastShown, line);
     const state = bestState === '' ? {} : { state: cut(bestState, STATE_LENGTH_MAX) };
-    return reason && { ...reason, ...state, ...(former && { formerWhy: former.why }), ...(former?.isNotOffered && { isNotOffered: true }) };
+    return reason && { ...reason, ...state, ...(ofLast?.isNotOffered && { isNotOffered: true }) };
   });
 }

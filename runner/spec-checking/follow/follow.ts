@@ -42,8 +42,6 @@ export interface Reason {
   readonly violated?: string;
   /** `Next` does not offer the arguments, so the conjuncts of the action were not evaluated. */
   readonly isNotOffered?: true;
-  /** Of a step with alternatives: why the last one fails. The id that 0.8.0 gave the failure derives from this. */
-  readonly formerWhy?: string;
 }
 
 export type Outcome =

@@ -146,17 +146,14 @@ export function violationsOf({ module, objections }: SpecJudgement, eventOf?: Ev
       const event = eventOf?.(module, instance, Math.max(at, 0));
       const step = at < 0 ? 'the first state' : stepTextAt(lines, at);
       const where = at < 0 ? '' : `; it is step ${at + 1} of ${instance}`;
-      const seenWith = (why: string | undefined): string =>
-        withKeys(`TLC rejects ${step}${why === undefined ? '' : `, because ${why}`}`, objection) + where;
-      const [seen, formerSeen] = [seenWith(reason?.why), seenWith(reason?.formerWhy ?? reason?.why)];
+      const seen = withKeys(`TLC rejects ${step}${reason?.why === undefined ? '' : `, because ${reason.why}`}`, objection) + where;
       const sentence = reason?.sentence && withKeys(reason.sentence, objection);
       return {
         invariant: module,
         statement,
-        promise: statement,
         expected: `a step that TLC accepts${reason?.state === undefined ? '' : ` in the state ${withKeys(reason.state, objection)}`}`,
         // A reworded comment must not change the id of a failure.
-        ...(sentence ? { sentence, seen: `${sentence}: ${seen}`, formerSeen } : { seen, ...(formerSeen !== seen && { formerSeen }) }),
+        ...(sentence ? { sentence, seen: `${sentence}: ${seen}`, seenInIds: seen } : { seen }),
         finding: at < 0 ? 'Init' : (stepAt(lines, at)[0]?.action ?? 'state'),
         atMicros: event?.at ?? 0,
         nodes: event === undefined || event.node === '' ? [] : [event.node],

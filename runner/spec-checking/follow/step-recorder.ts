@@ -25,7 +25,7 @@ export class StepRecorder implements WatchfulInstances, ValueSteps {
   unreadable: Violation | undefined;
   /** Whether a line names an action, and is no step. */
   hasUnreadLine = false;
-  /** Whether an event has had the testimony of the mapping's witness. Traces from before 0.8.0 have none. */
+  /** Whether an event has had the testimony of the mapping's witness. A stored trace may have none. */
   isWitnessed = false;
   readonly #graph: StateGraph | undefined;
   readonly #types: ReadonlySet<string> | undefined;
@@ -124,7 +124,7 @@ export class StepRecorder implements WatchfulInstances, ValueSteps {
     for (const { left: why } of this.#instances.values()) if (why !== undefined) left[why] = (left[why] ?? 0) + 1;
     const conditions = this.#steps - this.#actions;
     const instances = this.#instances.size;
-    return { steps: this.#actions, ...(conditions > 0 && { conditions }), states: 0, divergences: 0, instances, walks: instances, left };
+    return { steps: this.#actions, ...(conditions > 0 && { conditions }), states: 0, divergences: 0, instances, left };
   }
 
   #refuseAmbiguous(line: string): void {

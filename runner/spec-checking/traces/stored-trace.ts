@@ -3,13 +3,13 @@ import { z } from 'zod';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import { parseJson, readLines } from '../../../src/text/text-file.js';
 import { UsageError } from '../../../src/core/usage-error.js';
+import { upgradedEvent } from '../../stored/trace.js';
 
-/** Traces of format version 1 name the incarnation `life`; later ones have both names. */
 const EVENT = z.object({
   index: z.int().min(0),
   at: z.int().min(0),
   node: z.string(),
-  life: z.int().min(0),
+  incarnation: z.int().min(0),
   cause: z.int().min(-1),
   body: z.looseObject({ type: z.string() }),
   details: z.record(z.string(), z.json()).optional(),
@@ -43,7 +43,7 @@ export async function readStoredTrace(path: string, take: (event: TraceEvent) =>
   if (last < 0) throw new UsageError(`'${path}' is empty, and a trace has at least one event; ${HOW}`);
 }
 
-/** Undefined for a trace from before 0.7.0, and for a file that is no trace. */
+/** Undefined for a trace that does not name it, and for a file that is no trace. */
 export async function scenarioOfTrace(path: string): Promise<string | undefined> {
   try {
     for await (const text of readLines(path)) if (text.trim() !== '') return NAMED.parse(parseJson(text)).scenario;
@@ -61,8 +61,8 @@ function parseLine(text: string): TraceEvent | string {
   } catch {
     return 'is not JSON';
   }
-  const parsed = EVENT.safeParse(data);
-  if (parsed.success) return { ...parsed.data, incarnation: parsed.data.life } as TraceEvent;
+  const parsed = EVENT.safeParse(upgradedEvent(data));
+  if (parsed.success) return parsed.data as TraceEvent;
   const [issue] = parsed.error.issues;
   return `is not an event: ${issue?.path.join('.') || 'the line'}: ${issue?.message ?? 'unknown error'}`;
 }

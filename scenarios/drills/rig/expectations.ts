@@ -1,7 +1,6 @@
 /** What a step states, and how that fails a run. An expectation is known by its drill, its step and its name, so each has an id of its own. */
 import { type CountingInvariant, violationAt } from '../../../src/core/invariant.js';
 import type { Micros, TraceValue, Tracer } from '../../../src/core/ports.js';
-import type { Violation } from '../../../src/core/run.js';
 import type { DrillEvent } from '../../../src/kelpie/events/drill-events.js';
 import { bodyOf, type EventBody } from '../../../src/kelpie/events/kelpie-events.js';
 
@@ -13,7 +12,7 @@ const SHOWN_LENGTH_MAX = 300;
 const FRAMES_MAX = 12;
 
 /** No part of their events, since a stack names the paths of a machine. */
-const evidence = new WeakMap<object, Pick<Violation, 'formerReason'> & { readonly stack: string }>();
+const stacks = new WeakMap<object, string>();
 
 export function callHere(): Error {
   const limit = Error.stackTraceLimit;
@@ -23,7 +22,7 @@ export function callHere(): Error {
   return call;
 }
 
-/** Ends a step that has waited in vain. The id that 0.9.0 gave to such a failure derives from the message. */
+/** Ends a step that has waited in vain. */
 export class WaitedInVain extends Error {
   constructor(
     readonly what: string,
@@ -72,30 +71,22 @@ export class Expectations {
   }
 
   /** For what a step has thrown. */
-  failWith(error: unknown, host: string): void {
-    const formerReason = `${host} crashed: ${String(error)}`;
-    if (error instanceof WaitedInVain) this.#emit(`whether ${error.what}`, 'not within a minute', 'yes', error.call, formerReason);
-    else
-      this.#emit(
-        'how the step ends',
-        `it throws ${String(error)}`,
-        'without an error',
-        error instanceof Error ? error : undefined,
-        formerReason,
-      );
+  failWith(error: unknown): void {
+    if (error instanceof WaitedInVain) this.#emit(`whether ${error.what}`, 'not within a minute', 'yes', error.call);
+    else this.#emit('how the step ends', `it throws ${String(error)}`, 'without an error', error instanceof Error ? error : undefined);
   }
 
-  #emit(what: What, seen: string, expected?: string, call?: Error, formerReason?: string): void {
+  #emit(what: What, seen: string, expected?: string, call?: Error): void {
     const named = typeof what === 'string' ? { what } : { what: what[0], given: what[1] };
     const event: DrillEvent = { type: 'drill.expect', ...named, seen, ...(expected !== undefined && { expected }) };
-    if (expected !== undefined) evidence.set(event, { stack: (call ?? callHere()).stack ?? '', ...(formerReason && { formerReason }) });
+    if (expected !== undefined) stacks.set(event, (call ?? callHere()).stack ?? '');
     this.#tracer.emit(event);
   }
 }
 
 export const inMilliseconds = (micros: Micros): string => `${Math.round(micros) / 1_000} ms`;
 
-/** It has the id under which every release has reported drills. */
+/** Accepted ids contain its id. */
 export const expectations: CountingInvariant<EventBody> = {
   id: 'answers-fit-requests',
   statement: 'Each step of a drill meets its expectations.',
@@ -107,10 +98,10 @@ export const expectations: CountingInvariant<EventBody> = {
       const body = bodyOf(event);
       this.comparisons++;
       if (body.type !== 'drill.expect' || body.expected === undefined) return undefined;
-      const { stack = '', ...former } = evidence.get(body) ?? {};
+      const stack = stacks.get(body) ?? '';
       const subject = body.given === undefined ? body.what : `${body.what} (${body.given})`;
       const violation = violationAt(event, `${subject}: ${body.expected}`, `${body.what}: ${body.seen}`);
-      return { ...violation, ...former, finding: body.what, step: { drill: '', name: '', stack } };
+      return { ...violation, finding: body.what, step: { drill: '', name: '', stack } };
     },
   }),
 };

@@ -263,7 +263,7 @@ export class Rig {
       await step(this);
       await this.#close();
     } catch (error) {
-      this.#expectations.failWith(error, this.platform.node);
+      this.#expectations.failWith(error);
       await this.#client?.close();
     }
   }

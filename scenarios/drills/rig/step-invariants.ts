@@ -26,7 +26,7 @@ class StepChecker implements Checker {
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = bodyOf(event);
     if (body.type === 'drill.step') {
-      const [kept] = body.breaks.length === 0 ? [this.#invariant] : this.#without(body.breaks);
+      const [kept] = body.breaks.length === 0 ? [this.#invariant] : invariantsWith([this.#invariant], (id) => !body.breaks.includes(id));
       this.#current = kept && { checker: kept.start(...this.#given), step: { drill: body.drill, name: body.step } };
       return undefined;
     }
@@ -36,11 +36,6 @@ class StepChecker implements Checker {
     if (typeof result !== 'object') return undefined;
     const finding = result.finding === undefined ? {} : { finding: `${step.drill}: ${step.name}: ${result.finding}` };
     return { ...result, ...finding, step: { ...result.step, ...step } };
-  }
-
-  #without(ids: readonly string[]): readonly Invariant[] {
-    const { id, rows } = this.#invariant;
-    return rows?.areFormerNames === true && ids.includes(id) ? [] : invariantsWith([this.#invariant], (one) => !ids.includes(one));
   }
 
   #finish(checker: Checker): ReturnType<NonNullable<Checker['finish']>> {

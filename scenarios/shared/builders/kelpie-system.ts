@@ -6,7 +6,6 @@ import type { Expiring } from '../days/ageing.js';
 import { onCalendar } from '../days/skipping-reminder-clock.js';
 import { idsOf, type Invariant, invariantsWith } from '../../../src/core/invariant.js';
 import { invariants } from '../../../invariants/index.js';
-import { MERGED } from '../../../invariants/merged.js';
 import type { ActorType } from '../../../src/kelpie/actor/actor.js';
 import type { AgentOptions } from '../../../src/kelpie/agents/agent-options.js';
 import { type ClientOptions, KelpieClient } from '../../../src/kelpie/calls/client.js';
@@ -206,5 +205,5 @@ export function kelpieTopicOf(bytes: Uint8Array): string | undefined {
 export function allInvariantsExcept(...ids: readonly string[]): readonly Invariant[] {
   const unknown = ids.filter((id) => !invariants.some((invariant) => idsOf(invariant).includes(id)));
   if (unknown.length > 0) throw new RangeError(`no invariant is called ${unknown.join(', ')}; see \`kelpie-dst list invariants\``);
-  return invariantsWith(invariants, (id) => !ids.includes(id) && !ids.includes(MERGED[id] ?? id));
+  return invariantsWith(invariants, (id) => !ids.includes(id));
 }

@@ -1,6 +1,5 @@
 /** How the framework checks, shrinks and prints the operations of generated actors. */
 import type { Program, Step } from '../../../invariants/programs/program.js';
-import type { Operation } from '../../../src/core/run.js';
 import type { OperationKind } from '../../../src/core/scenario.js';
 import { operationCode } from './code.js';
 import { wrongInOperation } from './operation-schema.js';
@@ -36,22 +35,12 @@ function* simplerPart<Part extends Step | ProgramOperation>(part: Part): Iterabl
   for (const step of part.steps) if (step.do === 'call') yield { ...part, actor: step.actor, steps: step.steps };
 }
 
-/** @param convert makes a program of an operation that an earlier version has saved. It may throw for one that is wrong. */
-export const programKind = (
-  convert: (operation: Operation) => ProgramOperation = (operation) => operation as ProgramOperation,
-): OperationKind => ({
-  check(operation) {
-    try {
-      return wrongInOperation(convert(operation));
-    } catch (error) {
-      if (error instanceof TypeError) return `lacks a field of the kind '${operation.kind}', or has one of another type`;
-      throw error;
-    }
-  },
-  shrink: (operation) => simplerPart(convert(operation)),
-  code: (operation) => operationCode(convert(operation)),
-});
+const PROGRAM_KIND: OperationKind = {
+  check: wrongInOperation,
+  shrink: (operation) => simplerPart(operation as ProgramOperation),
+  code: (operation) => operationCode(operation as ProgramOperation),
+};
 
 export const PROGRAM_OPERATION_KINDS: Readonly<Record<string, OperationKind>> = Object.fromEntries(
-  PROGRAM_KINDS.map((kind) => [kind, programKind()]),
+  PROGRAM_KINDS.map((kind) => [kind, PROGRAM_KIND]),
 );

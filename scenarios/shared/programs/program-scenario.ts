@@ -1,6 +1,6 @@
 /** Makes a scenario of generated actors. A preset says which features its seeds always or never have. */
 import type { Micros } from '../../../src/core/ports.js';
-import type { Operation, Workload } from '../../../src/core/run.js';
+import type { Workload } from '../../../src/core/run.js';
 import type { Scenario, Stage } from '../../../src/core/scenario.js';
 import { SECOND } from '../../../src/core/time.js';
 import { PLACEMENT_STRATEGIES } from '../../../src/kelpie/settings/config.js';
@@ -11,7 +11,7 @@ import { kelpieScenario } from '../builders/kelpie-scenario.js';
 import { allInvariantsExcept, type ClientContext, clientContext, type KelpieKnobs, performOnSchedule } from '../builders/kelpie-system.js';
 import { optionsForBulk } from './bulk-operations.js';
 import { drawProgramOperations, type FeatureChoice } from './generate.js';
-import { PROGRAM_OPERATION_KINDS, programKind } from './operation-kinds.js';
+import { PROGRAM_OPERATION_KINDS } from './operation-kinds.js';
 import { isProgramOperation, type ProgramOperation } from './operations.js';
 import { ownProgram, programActors } from './program-actors.js';
 import { ProgramClient } from './program-client.js';
@@ -22,11 +22,8 @@ import { drawStrictness, type Strictness } from './strictness.js';
 export interface Preset extends Required<Pick<Scenario, 'id' | 'summary' | 'sometimes'>>, Pick<Scenario, 'mainFaults' | 'network'> {
   readonly features?: FeatureChoice;
   readonly knobs?: KelpieKnobs;
-  /** The kind of the operations in cases that earlier versions have saved, and the program that does the same. */
-  readonly former?: { readonly kinds: readonly string[]; convert(operation: Operation): ProgramOperation };
 }
 
-/** Cases of earlier releases have no `strictness`. */
 type ProgramWorkload = Workload & { readonly strictness?: Strictness };
 
 type StagedClient = ProgramClient & { readonly context: ClientContext; readonly stage: Stage<KelpieParts> };
@@ -43,9 +40,7 @@ const KNOBS = {
   placement: { min: 0, max: PLACEMENT_STRATEGIES.length - 1, normal: 0 },
 } satisfies KelpieKnobs;
 
-export function programScenario({ features = {}, knobs, former, mainFaults = {}, network = {}, ...preset }: Preset): Scenario<KelpieParts> {
-  const current = (operations: readonly Operation[]): readonly ProgramOperation[] =>
-    operations.flatMap((operation) => (isProgramOperation(operation) ? [operation] : (former?.convert(operation) ?? [])));
+export function programScenario({ features = {}, knobs, mainFaults = {}, network = {}, ...preset }: Preset): Scenario<KelpieParts> {
   const scenario = kelpieScenario<ProgramWorkload, ProgramOperation, StagedClient>({
     ...preset,
     invariants: allInvariantsExcept('conservation'),
@@ -77,7 +72,7 @@ export function programScenario({ features = {}, knobs, former, mainFaults = {},
       if (client.stage.rollout !== undefined) await measureBeforeRollout(client.context, client.stage);
     },
     async verify(client, workload) {
-      await client.finish(current(workload.operations), IDLE_MICROS_MAX);
+      await client.finish(workload.operations.filter(isProgramOperation), IDLE_MICROS_MAX);
       if (client.stage.rollout !== undefined) await measureAfterRollout(client.context, client.stage);
     },
   });
@@ -89,15 +84,16 @@ export function programScenario({ features = {}, knobs, former, mainFaults = {},
     network,
     optionsFor: optionsForBulk,
     drawRollout: drawProgramRollout,
-    operationKinds: {
-      ...PROGRAM_OPERATION_KINDS,
-      ...Object.fromEntries((former?.kinds ?? []).map((kind) => [kind, programKind(former?.convert)])),
-    },
+    operationKinds: PROGRAM_OPERATION_KINDS,
     // A client does not wait for a response before its next call, or one actor that hangs would end the workload.
     async client(platform, stage, operations) {
       const client = new ProgramClient(clientContext(platform, stage.workload), stage.hosts);
       const open: Promise<void>[] = [];
-      await performOnSchedule(platform, current(operations), async (operation) => void open.push(client.perform(operation)));
+      await performOnSchedule(
+        platform,
+        operations.filter(isProgramOperation),
+        async (operation) => void open.push(client.perform(operation)),
+      );
       await Promise.all(open);
     },
   };

@@ -45,7 +45,7 @@ export const fitnessInvariant: Invariant<MeasurementEvent> = {
         const limit = `${name === 'successPercent' ? 'at least' : 'at most'} ${figuresText({ [name]: limits[name] })}`;
         violation ??= {
           ...violationAt(event, `${probe}: ${limit} ${when}`, measurementText(event.body)),
-          formerSeen: `${probe}: ${figuresText(before)} at first; ${figuresText(after)} ${when}`,
+          seenInIds: `${probe}: ${figuresText(before)} at first; ${figuresText(after)} ${when}`,
         };
         return undefined;
       },

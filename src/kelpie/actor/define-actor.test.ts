@@ -121,8 +121,8 @@ describe('a defined actor', () => {
     ['deadlineMicros', (ctx) => ctx.call(actorRef('cart', 'a'), 'list', null, { deadlineMicros: 1 } as never)],
     ['everyMs', (ctx) => ctx.reminders.set('tick', { afterMicros: 0, everyMs: 1_000 } as never)],
     ['max', (ctx) => ctx.kv.list('', { max: 1 } as never)],
-  ])('is told of the unknown option %s by its context', async (name, code) => {
-    expect(await outcomeOfCode(code)).toContain(`has no option '${name}'`);
+  ])('fails a simulation with the unknown option %s of its context', async (name, code) => {
+    await expect(outcomeOfCode(code)).rejects.toThrow(`has no option '${name}'`);
   });
 
   test('takes null where its schema does', async () => {

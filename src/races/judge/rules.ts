@@ -55,8 +55,6 @@ export const RULES = z.strictObject({
   ordered: NAMES.optional(),
   /** Cells that record attempts. They may differ after a rejection or an interruption. */
   records: z.array(ALLOWANCE).readonly().optional(),
-  /** Whole sources that record attempts, in the cases of 0.3.0. */
-  journals: NAMES.optional(),
   /** Sources in which background work looks for jobs. */
   polled: NAMES.optional(),
   /** With it, a file that is only appended to and never read is a log, unless it is listed here. */
@@ -75,6 +73,4 @@ export type TimeRules = z.infer<typeof TIMES>;
 export type Allowance = z.infer<typeof ALLOWANCE>;
 export type Rules = z.infer<typeof RULES>;
 
-export function recordsOf({ records = [], journals = [] }: Rules): readonly Allowance[] {
-  return [...records, ...journals.map((path): Allowance => ({ path, why: 'it records attempts', coversReads: true }))];
-}
+export const recordsOf = ({ records = [] }: Rules): readonly Allowance[] => records;

@@ -7,7 +7,7 @@
 import { matcherOf } from '../judge/paths.js';
 import type { Tolerance } from './tolerance.js';
 
-/** The cases of 0.3.0 ignore files by this pattern, which the path of a field named `log` would match too. */
+/** It means files, but the path of a field named `log` would match it too. */
 const LOG_FILE = 'file *.log';
 
 export const ignored: Tolerance = {

@@ -10,11 +10,11 @@ import type { Baselines } from './trial-kind.js';
 export interface KnownProblem extends Problem, Omit<Diagnosis, 'culprit'> {}
 
 export function diagnoseKnown({ profiles }: PlannedTrial, { problem }: Objection): Diagnosis {
-  const { kind, formerKind, remedy, subject, scope = 'route' } = problem as KnownProblem;
+  const { kind, group, remedy, subject, scope = 'route' } = problem as KnownProblem;
   const culprit = profiles[0] as Profile;
   return {
     kind,
-    ...(formerKind !== undefined && { formerKind }),
+    ...(group !== undefined && { group }),
     remedy: remedyFor(kind, culprit, remedy),
     ...(subject !== undefined && { subject }),
     scope,

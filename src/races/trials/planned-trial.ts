@@ -98,14 +98,12 @@ export interface Advice {
 }
 
 export interface Diagnosis extends Advice {
-  /** Such as `lost update`. It is part of the finding's id, so an earlier name must stay in the next two fields. */
+  /** Such as `lost update`. It is part of the finding's id. */
   readonly kind: string;
-  /** What the earliest version called it, so that an accepted id still matches. Suspicions are grouped by it. */
-  readonly formerKind?: string;
-  /** Its kind and level in 0.4.0, if one of them was different. */
-  readonly released?: { readonly kind: string; readonly level?: Level };
-  /** Its kind in 0.5.0, if it was an error there. */
-  readonly asError?: string;
+  /** Suspicions are grouped as if they had this kind. */
+  readonly group?: string;
+  /** The more general kind of which it is a case. It counts where the ids of that kind are numbered. */
+  readonly refines?: string;
   /** The request whose code has the gap. */
   readonly culprit: Profile;
   /** Another request whose gap would explain it as well. */

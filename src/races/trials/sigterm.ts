@@ -85,8 +85,7 @@ function slowShutdown({ gracePeriodMs, isDeclared, isOfResponse }: Overrun, leve
     ...common,
     level,
     kind: 'slow shutdown',
-    // Earlier versions gave this name to a request that outlasted a minute.
-    ...(level === 'error' && { formerKind: common.kind }),
+    ...(level === 'error' && { group: common.kind }),
     id: 'slow-shutdown',
     says: `${what} ${gracePeriodMs / 1_000} s later, ${when}`,
     remedy:

@@ -29,8 +29,8 @@ interface Kept {
   readonly key: string;
 }
 
-/** As cases of 0.4.0 have it. */
-interface FormerData extends MigrationData {
+/** A case may have its data with the digests of files in place of a list of inputs. */
+interface DigestedData extends MigrationData {
   readonly digests: readonly (readonly [path: string, digest: string])[];
 }
 
@@ -46,10 +46,10 @@ function keptInCase(program: PreparedProgram): Kept | undefined {
   return json === undefined ? undefined : { json, inputs, key };
 }
 
-function keptInFormerCase(program: PreparedProgram, place: Place): Kept | undefined {
-  const former = hasSavedAnswers() ? savedAnswer(program.formerKey()) : undefined;
-  if (former === undefined) return undefined;
-  const { digests, ...data } = JSON.parse(former) as FormerData;
+function keptWithDigests(program: PreparedProgram, place: Place): Kept | undefined {
+  const saved = hasSavedAnswers() ? savedAnswer(program.keyOfDigested()) : undefined;
+  if (saved === undefined) return undefined;
+  const { digests, ...data } = JSON.parse(saved) as DigestedData;
   const directory = realpathSync(place.directory);
   if (digests.some(([path, digest]) => digestOf(resolve(directory, path)) !== digest)) return undefined;
   const inputs = inputsOf({ lookups: [], paths: digests.map(([path]) => resolve(directory, path)) }, program.project);
@@ -73,7 +73,7 @@ export async function migrated(product: Product, schema: SchemaProgram, place: P
   if (earlier !== undefined) return earlier;
 
   const program = prepareProgram(schema, place, { DATABASE_URL: product.urlOf(`${place.host}:${place.port}`) });
-  const { json, inputs, key } = keptInCase(program) ?? keptInFormerCase(program, place) ?? (await keptOnDisk(program, product));
+  const { json, inputs, key } = keptInCase(program) ?? keptWithDigests(program, place) ?? (await keptOnDisk(program, product));
   const answers = (): ServerAnswers => Object.fromEntries([sealed(program.key, JSON.stringify(inputs)), sealed(key, json)]);
   const result: Migrated = { ...(JSON.parse(json) as MigrationData), answers };
   known.set(options, result);

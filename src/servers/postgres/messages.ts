@@ -175,21 +175,6 @@ export function sqlOf(type: string, message: Buffer): string | undefined {
   return start === undefined ? undefined : message.toString('utf8', start, endOf(message, start));
 }
 
-/** Where the name of a prepared statement begins in a message, by its type. */
-const STATEMENT_AT: Readonly<Record<string, (message: Buffer) => number | undefined>> = {
-  P: () => 1 + LENGTH_BYTES,
-  B: (message) => endOf(message, 1 + LENGTH_BYTES) + 1,
-  C: (message) => (message[1 + LENGTH_BYTES] === 'S'.charCodeAt(0) ? 2 + LENGTH_BYTES : undefined),
-  D: (message) => (message[1 + LENGTH_BYTES] === 'S'.charCodeAt(0) ? 2 + LENGTH_BYTES : undefined),
-};
-
-/** Gives the prepared statements of each connection names of their own, because all connections share one session. */
-export function withOwnStatements(type: string, message: Buffer, connection: number): Buffer {
-  const at = STATEMENT_AT[type]?.(message);
-  if (at === undefined || message[at] === 0) return message;
-  return withLength(type, Buffer.concat([message.subarray(1 + LENGTH_BYTES, at), Buffer.from(`${connection}/`), message.subarray(at)]));
-}
-
 const READY = 'Z'.charCodeAt(0);
 const READY_BYTES = 1 + LENGTH_BYTES + 1;
 

@@ -11,7 +11,7 @@ import { afterRun, beginRun } from '../../node/previous-run.js';
 import { currentProcess } from '../../node/process/current-process.js';
 import { NotReadyError, type ServerProgram } from '../../simulation-api/sim.js';
 import type { Pause } from '../../wire/protocol.js';
-import { type Build, INSTALL } from './binary/builds.js';
+import type { Build } from './binary/builds.js';
 import { needsLocale, OWN_COLLATION } from './caveats.js';
 import { Database } from './database.js';
 import { tuneCompiler } from './engine/compiler-flags.js';
@@ -23,8 +23,6 @@ import { migrationSetup } from './setup/migration.js';
 import { PreparedCluster } from './setup/prepared-clusters.js';
 import { checkSchema, isProgram, type Schema, scriptsOf } from '../schema/schema.js';
 import { scriptSetup } from './setup/scripts.js';
-import { type PostgresInstance, startInstance } from './single-session/instance.js';
-import { SingleSessionServer } from './single-session/session.js';
 
 const PORT = 5_432;
 
@@ -64,33 +62,27 @@ const severalDatabases = (host: string): Caveat => ({
   text: `Clients or migrations use several databases on '${host}', and query() reads only the one that was named first, which can vary by seed. Set its option 'database'.`,
 });
 
-type Server = Database | SingleSessionServer;
-
-let installed: Promise<Build | undefined> | undefined;
+let installed: Promise<Build> | undefined;
 /** To start a server takes long, so the thread keeps those of its previous run. */
 const freeClusters: PreparedCluster[] = [];
-const freeInstances: PostgresInstance[] = [];
 
 /** A server in the state after the schema, for the rest of this run. */
-async function openServer(running: RunningProcess, schema: Schema | undefined, place: Place, data: FileTree | undefined): Promise<Server> {
+async function openServer(
+  running: RunningProcess,
+  schema: Schema | undefined,
+  place: Place,
+  data: FileTree | undefined,
+): Promise<Database> {
   const { ambient, names: run } = running;
   const onCaveat = (caveat: Caveat): void => running.caveat(caveat);
   if (ambient.inRealTime === undefined) throw new Error('this simulation cannot wait for real work');
   // The servers of the previous run are free then.
   beginRun(run);
   // Waiting is a step of the run. So a run that finds a free server waits too, and has the trace of the run that started it.
-  const create = await ambient.inRealTime(async (): Promise<() => Server> => {
+  const create = await ambient.inRealTime(async (): Promise<() => Database> => {
     if (installed === undefined) tuneCompiler();
     installed ??= concurrentBuild();
     const build = await installed;
-    if (build === undefined) {
-      if (isProgram(schema)) throw new UsageError(`a program as the schema of postgres() needs another version of PGlite: ${INSTALL}`);
-      const scripts = scriptsOf(schema, place, onCaveat);
-      const instance = freeInstances.pop() ?? (await startInstance());
-      afterRun(run, () => freeInstances.push(instance));
-      instance.putBack();
-      return () => new SingleSessionServer(instance, scripts);
-    }
     const setup = isProgram(schema) ? migrationSetup(schema, place) : scriptSetup(scriptsOf(schema, place, onCaveat));
     const prepared = freeClusters.shift() ?? (await PreparedCluster.start(build));
     afterRun(run, () => freeClusters.push(prepared));
@@ -103,7 +95,7 @@ async function openServer(running: RunningProcess, schema: Schema | undefined, p
 interface Host {
   /** Its latest incarnation. */
   process?: RunningProcess;
-  server?: Server;
+  server?: Database;
   /** It starts on this in place of its schema. */
   data?: FileTree;
 }
@@ -112,25 +104,22 @@ const hostsByHandle = new WeakMap<object, Host>();
 
 /** Statements that arrive together next run in lockstep, so each takes its snapshots before the others commit. */
 export function overlapNextStatements(handle: PostgresMethods): void {
-  const server = hostsByHandle.get(handle)?.server;
-  if (server instanceof Database) server.overlapNextStatements();
+  hostsByHandle.get(handle)?.server?.overlapNextStatements();
 }
 
 export function pauseNextQuery(handle: PostgresMethods, pause: Pause | null): void {
   const server = hostsByHandle.get(handle)?.server;
-  if (server instanceof Database) server.pause = pause;
+  if (server !== undefined) server.pause = pause;
 }
 
 /** The data of a running host, for `startFrom` in a later run. */
 export function savedData(handle: PostgresMethods): FileTree | undefined {
-  const server = hostsByHandle.get(handle)?.server;
-  return server instanceof Database ? server.data() : undefined;
+  return hostsByHandle.get(handle)?.server?.data();
 }
 
 /** Undefined before the host has started. */
 export function pageVersionsOf(handle: PostgresMethods): PageVersions | undefined {
-  const server = hostsByHandle.get(handle)?.server;
-  return server instanceof Database ? server.pageVersions : undefined;
+  return hostsByHandle.get(handle)?.server?.pageVersions;
 }
 
 /** Call it before the host has started. */
@@ -183,7 +172,6 @@ export function postgres(options: PostgresOptions = {}): ServerProgram<PostgresM
           throw new UsageError("query() takes SQL and an array: query('select $1', [5])");
         const { server } = host;
         if (server === undefined) throw new NotReadyError(`PostgreSQL on '${handle.name}' has not started yet; await its 'ready' first`);
-        if (server instanceof SingleSessionServer) throw new UsageError(`query() needs another version of PGlite: ${INSTALL}`);
         // A paused host is not up either, but its sessions go on.
         if (!handle.isUp && host.process?.tcp.isListening() !== true) server.recover();
         if (queryOptions.database === undefined && server.provided.size > 1) host.process?.caveat(severalDatabases(handle.name));

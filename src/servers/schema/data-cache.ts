@@ -17,8 +17,6 @@ const ENTRIES_MAX = 48;
 const LENGTH_BYTES = 4;
 const CIPHER = 'aes-256-ctr';
 const COUNTER_BYTES = 16;
-/** The entries of versions before 0.5.0, which are not encrypted. */
-const PLAIN_ENDING = '.gz';
 
 /** The path, and for a file where its content lies. Files with equal contents share it, as most in the template databases do. */
 type IndexEntry = readonly [path: string, at?: number, length?: number];
@@ -85,10 +83,8 @@ export function readCached(directory: string, inputs: readonly string[]): FileTr
 
 function prune(directory: string): void {
   const paths = readdirSync(directory).map((name) => join(directory, name));
-  const isPlain = (path: string): boolean => path.endsWith(PLAIN_ENDING);
-  const entries = paths.filter((path) => !isPlain(path)).map((path) => ({ path, usedMs: statSync(path).mtimeMs }));
-  const unused = entries.sort((a, b) => b.usedMs - a.usedMs).slice(ENTRIES_MAX);
-  for (const path of [...paths.filter(isPlain), ...unused.map((one) => one.path)]) rmSync(path, { force: true });
+  const entries = paths.map((path) => ({ path, usedMs: statSync(path).mtimeMs }));
+  for (const { path } of entries.sort((a, b) => b.usedMs - a.usedMs).slice(ENTRIES_MAX)) rmSync(path, { force: true });
 }
 
 /** Returns the tree as `readCached` would. */

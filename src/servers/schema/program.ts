@@ -43,8 +43,8 @@ export interface PreparedProgram {
   readonly project: string;
   /** Of all that the result depends on. Reads real files. */
   keyWith(inputs: readonly Input[]): string;
-  /** The key of the data in cases of 0.4.0. Reads real files. */
-  formerKey(): string;
+  /** The key of saved data that has no list of inputs. Reads real files. */
+  keyOfDigested(): string;
   /** Throws UsageError if the program fails. @param more what the thread gets besides the `ProgramOrder` */
   run<Data>(thread: URL, more: object): Promise<{ readonly data: Data; readonly inputs: readonly Input[] }>;
 }
@@ -102,7 +102,7 @@ export function prepareProgram(schema: SchemaProgram, place: Place, address: Rea
     key,
     project: realProject,
     keyWith: (inputs) => loading(() => keyOfInputs(key, inputs, realProject)),
-    formerKey: () => hashOf([schema, address, lockFileAbove(project), digestOf(tsconfig), options.files]),
+    keyOfDigested: () => hashOf([schema, address, lockFileAbove(project), digestOf(tsconfig), options.files]),
     async run<Data>(thread: URL, more: object) {
       const result = await resultOfThread<ProgramResult<Data>>(thread, { ...order, ...more });
       if ('serverProblem' in result) throw serverError(result.serverProblem);

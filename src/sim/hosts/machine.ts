@@ -3,7 +3,6 @@
  * and of the processes and threads that this starts, and ends them.
  */
 import { refusalIn } from '../../core/refusal.js';
-import { buggifyPort } from '../../core/former-fields.js';
 import type { Lifecycle, Micros, NodeId, Platform, Random, ProgramEvent } from '../../core/ports.js';
 import type { SimCluster } from '../database/cluster.js';
 import type { ChildKind, Environment, Provide, RunningProcess } from '../../core/environment.js';
@@ -521,7 +520,7 @@ export class Machine {
           if (process.alive) count(name, amount);
         },
       },
-      ...buggifyPort((point) => this.#buggifies(process, point)),
+      buggify: (point) => this.#buggifies(process, point),
       lifecycle,
     };
   }

@@ -1,7 +1,7 @@
 /** What a kernel is given: its chance, strategy and limits, and who watches it. Also how its loop ends. */
 import type { Micros, NodeId, Random } from '../../core/ports.js';
 import type { Limits, Strategy } from '../../core/run.js';
-import type { HashVersion, TraceEvent, TraceListener } from '../../core/trace.js';
+import type { TraceEvent, TraceListener } from '../../core/trace.js';
 import type { Testimony } from '../../core/witness.js';
 import type { Explorer } from './explorer.js';
 import type { Process } from './process.js';
@@ -12,7 +12,6 @@ export interface KernelOptions {
   /** Whether the moment has passed after which chance is drawn anew. Never when absent. */
   readonly isRedrawn?: () => boolean;
   readonly quantumMicros: Micros;
-  readonly hashVersion?: HashVersion;
   readonly limits: Limits;
   /** `fallback` uses a macrotask for each event, even where microtasks can be drained in place. */
   readonly drain?: 'auto' | 'fallback';

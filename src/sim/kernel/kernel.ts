@@ -83,7 +83,7 @@ export class Kernel implements Host {
     const random = options.random.fork('schedule');
     this.#chooser =
       options.isRedrawn === undefined ? chooserOf(options.strategy, random) : redrawnChooserOf(options.strategy, random, options.isRedrawn);
-    this.#hash = new RollingHash(options.hashVersion);
+    this.#hash = new RollingHash();
     this.#listeners = options.listeners ?? [];
     this.#recorder = options.recorder;
     this.#testify = options.testify;
@@ -206,7 +206,7 @@ export class Kernel implements Host {
 
   #eventOf(index: number, owner: Incarnation | undefined, cause: number, body: ProgramEvent): TraceEvent {
     const incarnation = owner?.incarnation ?? 0;
-    return { index, at: this.#now, node: owner?.node ?? '', incarnation, life: incarnation, cause, body };
+    return { index, at: this.#now, node: owner?.node ?? '', incarnation, cause, body };
   }
 
   /**

@@ -57,7 +57,6 @@ export function resultOf(input: ResultInput): Run {
       ]
     : [];
   const idleInvariants = invariants.idle();
-  const formerNames = invariants.formerNames();
   const unexercised = invariants.unexercised();
   return {
     seed: run.seed,
@@ -72,7 +71,6 @@ export function resultOf(input: ResultInput): Run {
     ...(waiting.length === 0 ? {} : { waiting }),
     judgements: invariants.judgements(),
     ...(unexercised.length === 0 ? {} : { unexercised }),
-    ...(formerNames.length === 0 ? {} : { formerNames }),
     ...(invariants.statedChecks.size === 0 ? {} : { statedChecks: Object.fromEntries(invariants.statedChecks) }),
     ...(idleInvariants.length === 0 ? {} : { idleInvariants }),
     ...(invariants.seenTypes === undefined ? {} : { eventTypes: [...invariants.seenTypes] }),

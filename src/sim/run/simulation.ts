@@ -130,7 +130,6 @@ export class Simulation<Parts> {
       strategy: run.strategy,
       ...(isRedrawn === undefined ? {} : { isRedrawn }),
       quantumMicros: run.quantumMicros,
-      hashVersion: run.hashVersion ?? 1,
       limits: run.limits,
       forgetsDecisions: options.record !== true,
       ...(options.drain === undefined ? {} : { drain: options.drain }),

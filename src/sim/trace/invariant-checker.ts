@@ -159,10 +159,6 @@ export class InvariantChecker {
     return this.#checkers.filter(({ isIdle }) => isIdle).map(({ invariant }) => invariant.id);
   }
 
-  formerNames(): string[] {
-    return this.#checkers.flatMap(({ invariant: { rows } }) => (rows?.areFormerNames === true ? Object.keys(rows.statements) : []));
-  }
-
   /** Ids of the invariants that had nothing to check. */
   unexercised(): string[] {
     return this.#checkers.flatMap(({ invariant, checker, isExercised: hadEvent, judgement }) => {
@@ -197,7 +193,6 @@ export class InvariantChecker {
     this.violations.push({
       invariant: id,
       statement,
-      promise: violation.statement ?? statement,
       ...violation,
       ...(spec === undefined ? {} : { spec }),
     });

@@ -2,7 +2,7 @@
 import type { RaceFinding, Tried } from '../../../../reports/races/races-report.js';
 import { groupedBy } from '../../../../src/races/judge/paths.js';
 import { FIRST_RACES } from '../../../../src/races/trials/lookup.js';
-import { explains, numbered, releasedIds, takenIds } from '../findings.js';
+import { explains, numbered, reservedIds, takenIds } from '../findings.js';
 import type { Saved, Searched } from '../report-of.js';
 import { joinedChecks } from '../search/declared-rules.js';
 import { type Explored, joinedParticipants } from '../search/tally.js';
@@ -62,16 +62,12 @@ export function mergedFindings(shards: Shards): readonly Saved[] {
   const merged: (Saved & { readonly place: number })[] = [];
   for (const group of groupsOf(sightingsIn(shards))) {
     const finding = findingOf(group, merged);
-    const formerIds = merged.map((one) => one.formerId);
-    const formerId = renumbered(group.confirmed.formerId, formerIds);
     const isEarly = group.first.round <= FIRST_RACES && finding.level === 'error';
-    const old = group.confirmed.renamed;
-    const renamed = old && { ...old, id: renumbered(old.id, releasedIds(merged)) };
+    const { reservedId } = group.confirmed;
     merged.push({
       ...group.confirmed,
       finding,
-      formerId,
-      renamed,
+      reservedId: reservedId && renumbered(reservedId, reservedIds(merged)),
       place: isEarly ? names.indexOf(finding.requests[0] ?? '') : names.length,
     });
   }

@@ -4,7 +4,6 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { storedData } from '../../../../reports/credentials.js';
-import { withFields } from '../../../../reports/races/stored-steps.js';
 import { UsageError } from '../../../../src/core/usage-error.js';
 import { parseJson, readText } from '../../../../src/text/text-file.js';
 import { unwritten, writeResult } from '../../../files/write-whole.js';
@@ -13,6 +12,7 @@ import type { Saved, Searched } from '../report-of.js';
 import { digestOfData, type Identity } from './identity.js';
 import { restored } from '../../../../src/core/secrets/references.js';
 import { exact } from '../../../../src/core/secrets/exact-text.js';
+import { upgradedShard } from '../../../stored/shard.js';
 
 const FORMAT = { format: 'kelpie-dst-races-shard', version: 1 } as const;
 const ENVELOPE = z.object({ format: z.literal(FORMAT.format), version: z.literal(FORMAT.version), digest: z.string(), shard: z.unknown() });
@@ -59,13 +59,6 @@ export async function writeShard(directory: string, stored: StoredShard): Promis
   await writeResult(pathIn(directory), 'shard', `${JSON.stringify({ ...FORMAT, digest, shard })}\n`);
 }
 
-function withCurrentSteps(sighting: Sighting): Sighting {
-  const { confirmed } = sighting;
-  if (confirmed === undefined) return sighting;
-  const finding = { ...confirmed.finding, steps: confirmed.finding.steps.map(withFields) };
-  return { ...sighting, confirmed: { ...confirmed, finding } };
-}
-
 /** Throws UsageError if it is missing or damaged. */
 export async function readShard(directory: string): Promise<StoredShard> {
   if (!hasShard(directory)) throw new UsageError(`'${directory}' has no shard.json; name only directories of 'races --shard'`);
@@ -75,7 +68,7 @@ export async function readShard(directory: string): Promise<StoredShard> {
   const { data } = ENVELOPE.safeParse(content);
   if (data === undefined || data.digest !== digestOfData(JSON.stringify(data.shard)))
     throw new UsageError(`'${pathIn(directory)}' is damaged, or of a newer version of kelpie-dst; run that shard again`);
-  const shard = restored(data.shard as StoredShard);
+  const shard = restored(upgradedShard(data.shard) as StoredShard);
   exact(shard.searched.file);
-  return { ...shard, sightings: shard.sightings.map(withCurrentSteps) };
+  return shard;
 }

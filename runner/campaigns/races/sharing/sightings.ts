@@ -22,7 +22,7 @@ interface Noted extends Omit<Sighting, 'cause' | 'confirmed'> {
 
 const likenessOf = ({
   kind,
-  formerKind = kind,
+  group = kind,
   scope,
   level,
   isAssumed,
@@ -35,7 +35,7 @@ const likenessOf = ({
   rule,
 }: Likeness): Likeness => ({
   kind,
-  formerKind,
+  group,
   scope,
   level,
   ...(isAssumed && { isAssumed }),

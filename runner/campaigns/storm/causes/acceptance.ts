@@ -3,6 +3,9 @@ import type { Project } from '../../../cases/project.js';
 import { acceptedPathOf, readAccepted } from '../../../files/accepted.js';
 import type { Failure } from '../seed-result.js';
 import { BUILT_IN, groupIdOf, kindIdOf, type Needs } from './causes.js';
+import { type FailureGroup, isOpen } from '../../../../reports/failure-groups.js';
+import type { Caveat } from '../../../../src/core/run.js';
+import { mayNameGroup } from '../../../stored/accepted.js';
 
 /** For built-in scenarios, in the current directory. */
 const BUILT_IN_FILE = 'kelpie-dst.accepted.json';
@@ -43,20 +46,37 @@ export async function readAcceptance(
   return { reasons, strays, fileOf };
 }
 
-const kindIdsOf = ({ scenario, kind, wordedKind, placed }: Failure, acceptance: Acceptance | undefined): readonly string[] =>
-  [kind, wordedKind, placed?.formerKind, placed?.placeKind].flatMap((one) =>
+const kindIdsOf = ({ scenario, kind, wordedKind }: Failure, acceptance: Acceptance | undefined): readonly string[] =>
+  [kind, wordedKind].flatMap((one) =>
     one === undefined ? [] : namesOf(scenario, acceptance?.fileOf(scenario)).map((name) => kindIdOf(name, one)),
   );
 
-/** The id that accepts the failure if it has these needs: its own, or else that of an earlier release. */
+/** The id that accepts the failure if it has these needs: its own, or else that of its message. */
 export const acceptingId = (failure: Failure, needs: Needs, acceptance: Acceptance | undefined): string | undefined =>
   kindIdsOf(failure, acceptance)
     .map((kindId) => groupIdOf(kindId, needs))
     .find((id) => acceptance?.reasons.has(id));
 
-/** An id of 0.7.0 that accepts the failure would accept those with other words at the same place too. */
-export const isLooseId = (id: string, { placed }: Failure): boolean =>
-  placed?.placeKind !== undefined && id.includes(`/${placed.placeKind}`);
+/** For each id that accepts nothing, the open groups that it may have named, as entries with its reason. */
+export function replacementCaveats(
+  kinds: readonly FailureGroup[],
+  acceptance: Acceptance | undefined,
+): readonly (Caveat & { readonly runs: number })[] {
+  const causes = kinds.flatMap(({ causes: own = [], scenario }) => own.map((cause) => ({ scenario, ...cause })));
+  return [...(acceptance?.reasons ?? [])].flatMap(([stored, reason]) => {
+    if (causes.some(({ acceptedAs }) => acceptedAs === stored)) return [];
+    const isOfScenario = (scenario: string): boolean =>
+      namesOf(scenario, acceptance?.fileOf(scenario)).some((name) => stored.startsWith(`${name}/`));
+    const open = causes.filter((cause) => isOpen(cause) && isOfScenario(cause.scenario) && mayNameGroup(stored, cause.id ?? ''));
+    if (open.length === 0) return [];
+    const entries = open.map(({ id }) => `${JSON.stringify(id)}: ${JSON.stringify(reason)}`);
+    return {
+      id: `replaced-id/${stored}`,
+      text: `The accepted id ${stored} names no single failure of this storm, so it accepts none. If it meant one of these, replace it with: ${entries.join(', ')}`,
+      runs: Math.max(...open.map(({ count }) => count)),
+    };
+  });
+}
 
 /** Whether it is accepted shows only when it is examined, after the last seed. */
 export const mayBeAccepted = (failure: Failure, acceptance: Acceptance | undefined): boolean =>

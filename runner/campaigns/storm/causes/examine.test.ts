@@ -155,7 +155,7 @@ test('keeps to its budget, and spends it first on what no group explains', async
 test('a storm with only accepted failures has no new one, however many they are, and is undecided since no run has passed', async () => {
   const { exit, report } = await storm(many, ['partition', 'pause']);
   expect({ exit, runs: report.accepted?.runs, unseen: report.accepted?.unseen.length }).toEqual({ exit: 3, runs: 150, unseen: 1 });
-  expect(junit.report(report)).toMatch(/failures="0"[^]*accepted: a known limit/);
+  expect(junit.report(report)).toMatch(/accepted: a known limit[^]*No run has passed|No run has passed[^]*accepted: a known limit/);
   expect(exitCodeOf({ ...report, stopped: 'fail-fast', notRun: 5 })).toBe(3);
 });
 

@@ -153,7 +153,7 @@ async function goPast(failure: Failure, before: Examined | undefined, { plan, ca
   const { run } = await pool.runHere(caseOfFailure({ ...failure, past }, plan, catalogue));
   const next = FAILURE_SCHEMA.parse({ ...resultOf(run, position, catalogue), seed, past });
   // The function of `sim.always` returns at its first complaint, so the rest of it has not run.
-  const mayHideMore = failure.placed !== undefined && failure.invariant !== 'assert';
+  const mayHideMore = failure.place !== undefined && failure.invariant !== 'assert';
   const ending = run.verdict === 'pass' && !mayHideMore ? 'passes' : 'cut-short';
   const sequel = standsAlone(run) && !past.includes(next.identity ?? '') ? next : ending;
   return { position, depth: failure.past?.length, causes: [], isComplete: true, ...before, reruns: (before?.reruns ?? 0) + 1, sequel };

@@ -13,7 +13,7 @@ import { type Catalogue, isBuiltIn } from '../../../../src/core/catalogue.js';
 import { hostsOf } from '../../../../src/core/scenario-mode.js';
 import { caseAt, type Plan } from '../plan.js';
 import { type Failure, FAILURE_SCHEMA, type SeedResult } from '../seed-result.js';
-import { type Acceptance, acceptingId, isLooseId } from './acceptance.js';
+import { type Acceptance, acceptingId } from './acceptance.js';
 import { BUILT_IN, type Examination, type Examined, groupIdOf, kindIdOf, type Needs } from './causes.js';
 import { kindOfSignature } from './kind.js';
 import { effectsOf } from './needs.js';
@@ -84,19 +84,27 @@ export class Failures {
   /** Of the first failure of each run, and of those that follow an accepted one. */
   kinds({ plan, catalogue, acceptance }: Grouping): readonly Kind[] {
     const hosts = new Map<string, readonly string[]>();
-    const formerKindOf = ({ scenario, position, signature, invariant, verdict }: Failure): string => {
+    const kindFromSignature = ({ scenario, position, signature, invariant, verdict }: Failure): string => {
       const hasHosts = plan.modules !== undefined && catalogue.scenarios.some(({ id }) => id === scenario);
       if (hasHosts && !hosts.has(scenario)) hosts.set(scenario, hostsOf(caseAt(plan, position, catalogue)));
       return kindOfSignature(signature ?? verdict, invariant ?? verdict, hosts.get(scenario) ?? []);
     };
-    const all = this.#all.map((failure) => ({ ...failure, kind: failure.kind ?? formerKindOf(failure) }));
+    const firsts = this.#all.map((failure) => ({ ...failure, kind: failure.kind ?? kindFromSignature(failure) }));
+    const sharesGroups = runsBuiltIn({ plan, catalogue });
+    const idOf = (scenario: string, kind = ''): string => kindIdOf(sharesGroups ? BUILT_IN : scenario, kind);
+    const sequels = [...this.#examined.values()].flatMap(({ sequel }) => (typeof sequel === 'object' ? [sequel] : []));
+    const byWords = groupedBy([...firsts, ...sequels], ({ scenario, kind, wordedKind = kind }) => idOf(scenario, wordedKind));
+    // An id that fits failures of several kinds would hide all but the one that was meant.
+    const shared = new Set([...byWords].filter(([, own]) => own.some(({ kind }) => kind !== own[0].kind)).map(([id]) => id));
+    const narrowed = <One extends Failure>(failure: One): One =>
+      shared.has(idOf(failure.scenario, failure.wordedKind)) ? { ...failure, wordedKind: undefined } : failure;
+    const all = firsts.map(narrowed);
     for (const failure of all) {
       const sequel = this.examined(failure)?.sequel;
       if (typeof sequel === 'object' && this.acceptingId(failure, acceptance) !== undefined)
-        all.push({ ...sequel, kind: sequel.kind ?? '', case: failure.case });
+        all.push(narrowed({ ...sequel, kind: sequel.kind ?? '', case: failure.case }));
     }
-    const sharesGroups = runsBuiltIn({ plan, catalogue });
-    const kinds = groupedBy(all.sort(smaller), ({ scenario, kind }) => kindIdOf(sharesGroups ? BUILT_IN : scenario, kind));
+    const kinds = groupedBy(all.sort(smaller), ({ scenario, kind }) => idOf(scenario, kind));
     return [...kinds].map(([id, failures]) => ({ id, failures }));
   }
 
@@ -131,20 +139,20 @@ export class Failures {
           id: needs === undefined ? null : groupIdOf(id, needs),
           needs: needs ?? null,
           faults: faultsBehind(own, needs ?? [], grouping.catalogue),
-          ...(accepted === undefined ? {} : { accepted, acceptedAs, cutShort, ...(isLooseId(acceptedAs, example) && { isLoose: true }) }),
+          ...(accepted === undefined ? {} : { accepted, acceptedAs, cutShort }),
           ...runsOf(own, example, reproduce),
         };
         examples.set(cause, example);
         return cause;
       });
       const [smallest] = failures as readonly [Failure]; // a kind has a failure
-      const { scenario, signature, verdict, placed } = smallest;
+      const { scenario, signature, verdict, place } = smallest;
       const acceptedFile = acceptance?.fileOf(scenario);
       return {
         scenario,
         signature: signature ?? verdict,
         verdict,
-        ...(placed && { place: placed.lines }),
+        ...(place && { place }),
         ...(isBuiltIn(grouping.catalogue, scenario) && { isBuiltIn: true as const }),
         ...runsOf(failures, smallest, reproduce),
         causes: causes.sort(byUrgency) as [FailureCause, ...FailureCause[]],

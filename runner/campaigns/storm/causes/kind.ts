@@ -1,6 +1,6 @@
 /**
  * The kind of a failure, which names its groups. That is its identity, which comes from fields. Only where a user's message is all that is known,
- * its form divides the check further. In 0.6.0 it did so for all failures, and the ids of every release keep matching.
+ * its form divides the check further.
  */
 import { masked } from '../../../../reports/credentials.js';
 import { FINDING_KINDS } from '../../../../src/checkers/weak/weak-checker.js';
@@ -31,13 +31,13 @@ export function formKindOf({
   case: run,
 }: Pick<Run, 'verdict' | 'violations' | 'reason' | 'case'>): string {
   const place = first === undefined && verdict === 'crash' ? userLine(reason) : undefined;
-  const message = masked(first?.formerSeen ?? first?.seen ?? reason, () => '0');
+  const message = masked(first?.seenInIds ?? first?.seen ?? reason, () => '0');
   const hosts = hostsOf(run);
   const check = first === undefined ? verdict : withoutHosts(first.invariant, hosts);
   return kindFrom(check, message, [...hosts, ...(first?.nodes ?? [])], place);
 }
 
-/** For a result that has no kind, as those of versions before 0.6.0. */
+/** For a failure of which only the signature is known. */
 export function kindOfSignature(signature: string, check: string, hosts: readonly string[]): string {
   const [, message = '', place] = new RegExp(`^(.*?)(?:${THROWN_AT}(\\S+:\\d+))?$`, 's').exec(signature) ?? [];
   const seen = message.startsWith(check) ? message.slice(check.length).replace(/^: /, '') : message;

@@ -202,13 +202,12 @@ function withRemedy({ kind, culprit }: Gap, sources: readonly string[] = []): Di
   return { kind, culprit, remedy: remedyInStore(kind, inGap, REMEDIES[kind]) };
 }
 
-/** The kind by the tables is that of 0.4.0, so accepted ids may have it. */
 function refined(gap: Gap, race: Race, objection: Objection, { grown, sources }: Evidence): Diagnosis {
   if (!isGapKind(gap.kind)) return withRemedy(gap, sources);
   const { culprit } = gap;
   const partner = race.profiles[culprit === race.profiles[0] ? 1 : 0] as Profile;
   const kind = refinedKind(gap.kind, race, objection, { culprit, partner, grown });
-  if (kind !== gap.kind) return { ...withRemedy({ kind, culprit }), formerKind: gap.kind, released: { kind: gap.kind } };
+  if (kind !== gap.kind) return { ...withRemedy({ kind, culprit }), group: gap.kind, refines: gap.kind };
   return kind === 'lost update' && writesBack(culprit, partner) ? { ...gap, remedy: FOR_WRITTEN_BACK } : withRemedy(gap);
 }
 
@@ -218,13 +217,8 @@ export function diagnoseRace(race: Race, objection: Objection, sources: readonly
   const isInPipeline = held.touches.some((message) => !message.isStep && isNamed(message, race.trial.sent[0]?.holdAt));
   if (isInPipeline) return withRemedy({ kind: 'pipeline that is not atomic', culprit: held });
   if (problem === RACE_PROBLEMS.deletedTwice) {
-    const asError = diagnoseRace(race, { ...objection, problem: RACE_PROBLEMS.state }, sources);
     const { kind, culprit } = gapOf(race, evidenceOf(objection, sources));
-    return {
-      ...withRemedy({ kind: 'deleted twice', culprit }),
-      released: { kind, level: 'error' },
-      asError: asError.kind,
-    };
+    return { ...withRemedy({ kind: 'deleted twice', culprit }), refines: kind };
   }
   if (problem !== RACE_PROBLEMS.state && problem !== RACE_PROBLEMS.status)
     return withRemedy({ kind: kindOfResponses(race.profiles, objection), culprit: held });
@@ -237,7 +231,7 @@ export function diagnoseRace(race: Race, objection: Objection, sources: readonly
   const evidence = evidenceOf(objection, sources);
   const gap = gapOf(race, evidence);
   if (gap.kind === 'lost update' && isOnlyDuplicated(gap.culprit, evidence))
-    return { ...refined({ ...gap, kind: 'check then insert' }, race, objection, evidence), formerKind: gap.kind };
+    return { ...refined({ ...gap, kind: 'check then insert' }, race, objection, evidence), group: gap.kind };
   // If all requests but one got a conflict, the difference comes from a rejected one.
   const isLeftByRejected = withoutRejected.some(({ serial }) => serial.sent.length < 2);
   if (isLeftByRejected) return { ...gap, remedy: AFTER_REJECTION };

@@ -131,9 +131,6 @@ export function diagnoseInterruption(
 ): Diagnosis {
   const culprit = profiles[0] as Profile;
   const kind = KINDS.get(objection.problem) ?? kindOfState(trial, objection, sources);
-  // Accepted ids of 0.5.0 have this kind for a state that it read too early, or whose record of a failure it did not know.
-  const wasPartialWrite = trial.settlesMs !== undefined || objection.problem === INTERRUPTION_PROBLEMS.leftByFailure;
-  const former = wasPartialWrite && kind !== 'partial write' ? { asError: 'partial write' } : {};
-  const renamed = OF_MISSING_WORK.includes(objection.problem) && kind !== LOST ? { formerKind: LOST, released: { kind: LOST } } : {};
-  return { kind, culprit, ...former, ...renamed, remedy: remedyOf(kind, trial, culprit, sources) };
+  const isLostWork = OF_MISSING_WORK.includes(objection.problem) && kind !== LOST;
+  return { kind, culprit, ...(isLostWork && { group: LOST, refines: LOST }), remedy: remedyOf(kind, trial, culprit, sources) };
 }

@@ -15,7 +15,7 @@ export const INTERRUPTED = z.strictObject({
   ...RECOVERY_FIELDS,
   lostAt: MESSAGE_NAME.optional(),
   rewritten: NAMES.optional(),
-  /** The state is also read at the interruption, which shows what the service does about it. Not in the cases of 0.5.0 and earlier. */
+  /** The state is also read at the interruption, which shows what the service does about it. */
   readsInterrupted: z.literal(true).optional(),
   /** No GET precedes the retry. It could fill a cache, which serial runs do not. */
   isUnobserved: z.literal(true).optional(),

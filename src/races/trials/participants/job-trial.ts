@@ -14,7 +14,7 @@ export const TICK = z.strictObject({
   toMs: z.number(),
   /** Of its first write. */
   text: z.string(),
-  /** When it runs, in `Date.now()`. The cases of 0.4.0 have none of the fields from here on. */
+  /** When it runs, in `Date.now()`. Without it, `fromMs` counts from the start of the play. */
   dateMs: z.number().optional(),
   periodMs: z.number().optional(),
   /** The signature of its first step. */
@@ -50,9 +50,6 @@ export const JOB = z.strictObject({
   unread: NAMES.optional(),
   /** How long a request and the job take together, with a margin. */
   holdMs: z.number().min(0).optional(),
-  /** Only in the cases of 0.4.0. */
-  requestMs: z.number().min(0).optional(),
-  slackMs: z.number().min(0).optional(),
 });
 
 export type Job = z.infer<typeof JOB>;

@@ -10,9 +10,6 @@ import { JobSteps, TURNS_MAX } from './job-steps.js';
 import { heldStepOf, isWatch, type Job, type JobMode, type JobObservation, modeOf, type Tick } from './job-trial.js';
 import { watch } from './watch.js';
 
-/** For the cases of 0.4.0. */
-const HOLD_MS = 300;
-
 class JobPlay {
   readonly #trial: Job;
   readonly #mode: JobMode;
@@ -27,7 +24,7 @@ class JobPlay {
     this.#mode = modeOf(trial);
     this.#stage = stage;
     this.#steps = new JobSteps(trial, stage.tap);
-    this.#holdMs = trial.holdMs ?? HOLD_MS + (trial.requestMs ?? 0);
+    this.#holdMs = trial.holdMs ?? 0;
   }
 
   async play(): Promise<JobObservation> {

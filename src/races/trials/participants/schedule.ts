@@ -32,8 +32,6 @@ const SCHEDULE = z.strictObject({
   holdMs: z.number().min(0),
   /** Whether `against` belongs to background work, and not to another branch of the request. */
   isOfJob: z.boolean(),
-  /** Only in the cases of 0.5.0. */
-  recoveryMs: z.number().min(0).optional(),
 });
 export type Schedule = z.infer<typeof SCHEDULE>;
 
@@ -88,7 +86,7 @@ export function schedulesOf(profile: Profile, rules: Rules, habits: Habits): rea
 }
 
 async function play(trial: Schedule, stage: TrialStage): Promise<Observation> {
-  const { holds, holdMs, recoveryMs = 0 } = trial;
+  const { holds, holdMs } = trial;
   const { tap } = stage;
   await stage.open(trial);
   let seen = 0;
@@ -101,7 +99,6 @@ async function play(trial: Schedule, stage: TrialStage): Promise<Observation> {
   const hasTimedOut = isTimedOut?.() === true;
   tap.release();
   const result = await started.result;
-  await sleep(recoveryMs);
   return { ...(await stage.outcomeOf([result])), ...(hasTimedOut && { hasTimedOut }) };
 }
 

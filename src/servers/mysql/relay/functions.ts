@@ -40,7 +40,7 @@ begin
   return get_lock(name, if(coalesce(@${SECONDS_VARIABLE}, 0) = 0 or ${EXPIRED_VARIABLE}, 0, -1));
 end`;
 
-/** The routines in the prepared data of 0.4.0 call them by their plain names. */
+/** The routines in saved data may call them by their plain names. */
 export const CREATE_FUNCTIONS = `create database ${OWN_DATABASE}; ${functionsNamed(OWN_PREFIX)}; ${functionsNamed(`${OWN_DATABASE}.`)}`;
 
 /** The statement with which a procedure pauses. */

@@ -1,11 +1,13 @@
 /** Decides whether the installed PGlite can have concurrent sessions. A build that is not known gets the same edits, and has to prove that they work. */
 import { MAIN_DATABASE } from '../accounts.js';
-import { type Build, buildIn, installedDirectory } from '../binary/builds.js';
+import { type Build, buildIn, INSTALL, installedDirectory } from '../binary/builds.js';
 import { DirectSession } from '../direct-session.js';
 import type { Cluster } from '../engine/cluster.js';
 import { InstantWorld } from '../engine/instant-world.js';
 import { PreparedCluster } from './prepared-clusters.js';
 import { scriptSetup } from './scripts.js';
+import { UsageError } from '../../../core/usage-error.js';
+import { messageOf } from '../../../core/values.js';
 
 const DEADLOCK = '40P01';
 const SETUP = scriptSetup([{ name: 'the check of PGlite', sql: 'create table t (k int, v int); insert into t values (1, 0), (2, 0)' }]);
@@ -38,9 +40,8 @@ function checkSessions(cluster: Cluster): void {
   need(sumIn(new DirectSession(cluster, MAIN_DATABASE)) === 20, 'crash recovery');
 }
 
-/** Undefined if all connections have to share one session. Throws UsageError if PGlite is not installed. */
-export async function concurrentBuild(directory = installedDirectory()): Promise<Build | undefined> {
-  if (process.env['KELPIE_DST_SINGLE_SESSION'] === '1') return undefined;
+/** Throws UsageError if PGlite is not installed, or if its edits do not work. One session for all connections would hide their races. */
+export async function concurrentBuild(directory = installedDirectory()): Promise<Build> {
   try {
     const build = buildIn(directory);
     if (build.isKnown) return build;
@@ -48,8 +49,10 @@ export async function concurrentBuild(directory = installedDirectory()): Promise
     await prepared.reset(SETUP);
     checkSessions(prepared.cluster);
     return build;
-  } catch {
-    // Runs report the single session where it matters, with the version to install.
-    return undefined;
+  } catch (error) {
+    throw new UsageError(
+      `postgres() cannot give the installed PGlite concurrent sessions (${messageOf(error)}). Versions 0.6.0 to 0.6.4 work: ${INSTALL}`,
+      { cause: error },
+    );
   }
 }

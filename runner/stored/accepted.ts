@@ -1,0 +1,19 @@
+/** Accepted ids are digests, so no reader can convert one. A report pairs one that accepts nothing with the failures that it may have named. */
+
+const GROUP_ID = /^(.*)\/([^/]*)-[\da-f]{8}@(.*)$/;
+
+/**
+ * Whether both name the same check with the same needs. Their scenarios are not compared.
+ * In 0.9.0, a step of a drill that could not go on was a crash.
+ */
+export function mayNameGroup(stored: string, id: string): boolean {
+  const [, , storedCheck, storedNeeds] = GROUP_ID.exec(stored) ?? [];
+  const [, , check, needs] = GROUP_ID.exec(id) ?? [];
+  if (needs === undefined || needs !== storedNeeds) return false;
+  return check === storedCheck || (storedCheck === 'crash' && check === 'answers-fit-requests');
+}
+
+const requestOf = (id: string): string | undefined => /^[^/]*\/(.*?)(?:#\d+|@.*)?$/.exec(id)?.[1];
+
+/** Whether both name the same request or rule. Up to 0.5.0, some findings of `races` had another kind. */
+export const mayNameFinding = (stored: string, id: string): boolean => requestOf(stored) === requestOf(id);
