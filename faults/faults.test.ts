@@ -336,9 +336,7 @@ describe.each(faults.map((fault) => [fault.id, fault] as const))('%s', (id, faul
         );
       }
       const { [name]: _, ...missing } = sample.params;
-      // The cases of 0.3.0 lack this one.
-      const isOptional = fault.id === 'service/timeout' && name === 'silence';
-      expect(fault.check(missing as FaultParams) ?? '').toMatch(isOptional ? /^$/ : new RegExp(`^${name} must be .+, not absent$`));
+      expect(fault.check(missing as FaultParams) ?? '').toMatch(new RegExp(`^${name} must be .+, not absent$`));
     }
     expect(fault.check({ ...sample.params, surplus: 1 })).toMatch(/^surplus is no parameter; there are startMicros, /);
   });

@@ -31,7 +31,6 @@ import { success } from './fixtures/success.js';
 import { underFaults } from './fixtures/under-faults.js';
 import { checkpoint, wal } from './fixtures/wal.js';
 import { invariants as catalogue } from './index.js';
-import { MERGED } from './merged.js';
 import { ALARM_ROWS } from './alarms/alarms-match-troubles.js';
 import { PROMISES, SETTING_ROWS } from './settings/settings-are-kept.js';
 import { agentOptions } from '../src/kelpie/agents/agent-options.js';
@@ -43,13 +42,11 @@ import { InvariantChecker } from '../src/sim/trace/invariant-checker.js';
 
 /** The rows of a table that have an id are tested like an invariant with that id. */
 const invariants = catalogue.flatMap((whole) =>
-  idsOf(whole)
-    .filter((id) => !(id in MERGED))
-    .map((id) => ({
-      ...invariantsWith([whole], (one) => one === id)[0],
-      id,
-      statement: whole.rows?.statements[id] ?? whole.statement,
-    })),
+  idsOf(whole).map((id) => ({
+    ...invariantsWith([whole], (one) => one === id)[0],
+    id,
+    statement: whole.rows?.statements[id] ?? whole.statement,
+  })),
 );
 
 const EXAMPLES: Examples = {
@@ -143,11 +140,6 @@ function hasCompared(invariant: Invariant, lines: readonly Line[]): boolean {
 
 it('every invariant has examples', () => {
   expect(Object.keys(EXAMPLES).sort()).toEqual(invariants.map(({ id }) => id).sort());
-});
-
-it('a former id selects the invariant that stands for it', () => {
-  const selected = Object.keys(MERGED).map((former) => [former, invariantsWith(catalogue, (id) => id === former)[0]?.id]);
-  expect(Object.fromEntries(selected)).toEqual(MERGED);
 });
 
 it('every row of a table rejects an example', () => {

@@ -147,14 +147,10 @@ test('the terminal says which machines shared a storm, and that it lost its Redi
   expect(text).toMatch(/stopped +by the loss of its Redis connection; 2 runs not done/);
 });
 
-test('JSON is the report as it is, with its groups and the former names of its fields', () => {
-  const { goals } = bad.newBehaviourEstimate.kinds;
+test('JSON is the report as it is, with its groups', () => {
   expect(JSON.parse(stormJson.report(bad))).toEqual({
     ...bad,
     groups: bad.failures.map(({ count, reproduce }) => expect.objectContaining({ count, reproduce })),
-    impotent: bad.withoutEffect,
-    twins: bad.determinismChecks,
-    newBehaviourEstimate: { ...bad.newBehaviourEstimate, kinds: { ...bad.newBehaviourEstimate.kinds, situations: goals } },
   });
 });
 

@@ -59,8 +59,8 @@ const passed: Run = {
   ],
   sometimes: { 'lease expired': 1_200, 'lease lost': 0 },
   spec: {
-    KelpieWAL: { steps: 120, states: 17, divergences: 1, instances: 3, walks: 3, left: {} },
-    KelpieLease: { steps: 0, states: 0, divergences: 0, instances: 0, walks: 0, left: {} },
+    KelpieWAL: { steps: 120, states: 17, divergences: 1, instances: 3, left: {} },
+    KelpieLease: { steps: 0, states: 0, divergences: 0, instances: 0, left: {} },
   },
 };
 

@@ -24,7 +24,7 @@ const DESCRIPTIONS: EventDescriptions = {
   load: { sentence: ({ rows }) => `loads ${rows as number} rows`, isRecovery: ({ rows }) => rows !== 0 },
 };
 
-const spec = (steps: number, left = {}) => ({ steps, states: 1, divergences: 0, instances: 1, walks: 1, left });
+const spec = (steps: number, left = {}) => ({ steps, states: 1, divergences: 0, instances: 1, left });
 
 const RUN = {
   simMicros: 9_000_000,

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { findingText, summaryText } from './races-text.js';
-import { withFields } from './stored-steps.js';
+import { upgradedStep } from '../../runner/stored/shard.js';
 
 test('the steps of a finding have the SET of Redis, and not that of SQL', () => {
   const texts = ['BEGIN', 'SET search_path TO public', 'set statement_timeout=5', 'set local role x', 'set likes 1 -> OK'];
-  const steps = texts.map((text) => withFields({ request: 'like', text }));
+  const steps = texts.map((text) => upgradedStep({ request: 'like', text }));
   const finding = { level: 'error', kind: 'lost update', requests: ['like'], how: '', steps, outcomes: [], remedy: '', reproduce: '' };
   const shown = findingText(finding as never, false);
   expect(texts.filter((text) => shown.includes(text))).toEqual(['set likes 1 -> OK']);
@@ -14,9 +14,9 @@ test('of many steps, the check and the write of each request stay, even among ot
   const others = Array.from({ length: 8 }, (_, nth) => `insert into part${nth} values (1)`);
   const reads = ['select 1 from users', 'select 2 from users', 'select from prices'];
   const steps = [
-    ...reads.map((text) => withFields({ request: 'a', text })),
-    ...[...reads, 'insert into users values (1)', ...others].map((text) => withFields({ request: 'b', text })),
-    ...['insert into users values (1)', ...others].map((text) => withFields({ request: 'a', text })),
+    ...reads.map((text) => upgradedStep({ request: 'a', text })),
+    ...[...reads, 'insert into users values (1)', ...others].map((text) => upgradedStep({ request: 'b', text })),
+    ...['insert into users values (1)', ...others].map((text) => upgradedStep({ request: 'a', text })),
   ];
   const facts = [...others.map((_, nth) => `2 times part${nth}: n=1`), '2 times users: n=1'];
   const outcomes = [{ label: 'at the same time', statuses: [], facts }];
@@ -32,7 +32,7 @@ test('of many steps, the check and the write of each request stay, even among ot
 test('a long write keeps its condition, and the column whose value is wrong', () => {
   const assignments = Array.from({ length: 30 }, (_, nth) => `"field${nth}" = data -> 'a'`).join(', ');
   const steps = [
-    withFields({
+    upgradedStep({
       request: 'a',
       text: `update "posts" set ${assignments}, "title" = 'Old' where "posts"."id" = 7 returning * -> UPDATE 1 (7, Old)`,
     }),
@@ -53,7 +53,7 @@ test('of many steps on one table, the write after the other request stays, with 
     ...Array.from({ length: 8 }, (_, nth) => `select ${nth} from posts`),
     'select slug from posts',
   ];
-  const of = (request: string, texts: readonly string[]) => texts.map((text) => withFields({ request, text }));
+  const of = (request: string, texts: readonly string[]) => texts.map((text) => upgradedStep({ request, text }));
   const steps = [...of('a', draft), ...of('b', [...draft, 'insert into posts values (1)']), ...of('a', ['insert into posts values (1)'])];
   const outcomes = [{ label: 'at the same time', statuses: [], facts: ['2 times posts: slug=1'] }];
   const shown = findingText({ level: 'error', kind: '', requests: [], how: '', steps, outcomes, remedy: '' } as never, false);
@@ -67,7 +67,7 @@ test('the last write of a file stays, and not that of its lock', () => {
     'truncates app/a.json',
     ...locked.filter((text) => !text.startsWith('writes')),
   ];
-  const steps = texts.map((text) => withFields({ request: 'a', text }));
+  const steps = texts.map((text) => upgradedStep({ request: 'a', text }));
   const outcomes = [{ label: 'at the same time', statuses: [], facts: ['file /app/a.json: content=1'] }];
   const shown = findingText({ level: 'error', kind: '', requests: [], how: '', steps, outcomes, remedy: '' } as never, false);
   expect(shown).toContain('truncates');
@@ -78,7 +78,7 @@ test('a finding and a summary fit 120 columns, lose no text, and have a line for
   const name = 'POST /v1/projects/:projectId/forms/:id/draft/attachments/:name';
   const fact = `forms: xml="${'x'.repeat(200)}"`;
   const steps = [
-    withFields({ request: name, text: `update forms set ${'a = 1, '.repeat(14)}b = 2`, source: 'lib/model/query/forms.js:100' }),
+    upgradedStep({ request: name, text: `update forms set ${'a = 1, '.repeat(14)}b = 2`, source: 'lib/model/query/forms.js:100' }),
   ];
   const outcomes = [{ label: `${name}, then ${name.slice(0, 20)}`, statuses: ['200', '200'], facts: [fact] }];
   const finding = {

@@ -53,8 +53,8 @@ describe('help', () => {
     expect(stdout).toContain(`kelpie-dst ${command} `);
   });
 
-  test('has no former names of flags, and no types', () => {
-    expect(kelpie('run', '--help-all').stdout).not.toMatch(/--twin|--potency|\[string\]/);
+  test('has no types', () => {
+    expect(kelpie('run', '--help-all').stdout).not.toMatch(/\[string\]/);
   });
 
   test('is the same in every language', () => {

@@ -59,7 +59,9 @@ describe('a failure of a storm without --scenario', () => {
     const { origin, ...unsigned } = JSON.parse(project.read(path));
     expect(origin).toEqual(ORIGIN);
     project.write({ 'old.json': JSON.stringify(unsigned) });
-    expect(kelpie('replay old.json').output).toContain(`saved by kelpie-dst 0.5.0 or earlier, and this is kelpie-dst ${version}, Node `);
+    expect(kelpie('replay old.json').output).toContain(
+      `saved by an earlier version of kelpie-dst, and this is kelpie-dst ${version}, Node `,
+    );
   });
 });
 
@@ -69,7 +71,7 @@ test('a report names shards of different versions', () => {
   project.write({ 'shard-2/storm.json': JSON.stringify(header) });
   expect(kelpie('report shard-1 shard-2')).toMatchObject({
     code: 0,
-    output: expect.stringContaining("'shard-2' ran with kelpie-dst 0.5.0 or earlier"),
+    output: expect.stringContaining("'shard-2' ran with an earlier version of kelpie-dst"),
   });
 });
 

@@ -97,18 +97,18 @@ Issue(n) == n > last /\ n # 2 /\ last' = n
 Close == last > 5 /\ last' = 0
 Next == Close \/ \E more \in 1..3 : Issue(last + more)`;
 
-  test('arguments that Next does not offer get the reason that they had in 0.8.0', async () => {
+  test('arguments that Next does not offer get the reason of a conjunct', async () => {
     const tickets = specOf('Tickets', TICKETS, '');
     const seenAfter = async (ticket) => (await concluded([tickets], logOf({ action: 'Issue', args: [ticket] }))).violations[0].seen;
     expect(await seenAfter(0)).toContain('because n > last is false');
     expect(await seenAfter(9)).toContain('because Next has no such step');
   });
 
-  test('a step with alternatives keeps the message from which 0.8.0 made its id', async () => {
+  test('a step with alternatives gets the reason of the one that comes furthest', async () => {
     const steps = [{ action: 'Issue', args: [2] }, { action: 'Close' }];
     const mapping = { start: (instances) => ({ observe: () => instances.see('it', { key: 'either', steps }) }) };
     const [violation] = (await concluded([specOf('Tickets', TICKETS, '', { mapping })], [''])).violations;
-    expect(violation).toMatchObject({ seen: expect.stringContaining('n # 2'), formerSeen: expect.stringContaining('last > 5') });
+    expect(violation).toMatchObject({ seen: expect.stringContaining('n # 2') });
   });
 
   test('a forbidden step counts before the hang or the error that follows it', async () => {

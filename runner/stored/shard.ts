@@ -6,7 +6,7 @@ const FILE = /^(reads|writes to|truncates|renames|removes|syncs) (.*)$/;
 const STATEMENT = /^(.*?) -> (([A-Z]+(?: \d+)+|\d+ rows?\b|error ).*)$/;
 
 /** Up to 0.6.0, a step had only its request and its text. */
-function upgradedStep(step: Fields): Fields {
+export function upgradedStep(step: Fields): Fields {
   if (step['kind'] !== undefined) return step;
   const text = String(step['text']);
   const named = { ...step, name: String(step['request']).replace(/ #\d+$/, '') };

@@ -2,7 +2,7 @@
 // @module-tag slow
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { UserProject } from '../fixtures/user-project.js';
 
 const TESTS = "ann's old tests";
@@ -97,32 +97,26 @@ export default simulation('starts once', { faults: ['crash/kill'] }, async (sim)
 test('a caveat is in the report of a run, a storm and a passing test', { tags: 'full' }, () => {
   write(
     'locks.sim.ts',
-    `import { postgres, simulation } from 'kelpie-dst';
-import pg from 'pg';
-export default simulation('locks', async (sim) => {
-  sim.host('db', postgres());
-  await sim.sleep(100);
-  await sim.host('app', async () => {
-    for (const client of [1, 2].map(() => new pg.Client({ host: 'db', user: 'postgres' }))) {
-      await client.connect();
-      await client.query('select pg_advisory_lock(1)');
-    }
-  }).finished;
+    `import { simulation } from 'kelpie-dst';
+export default simulation('locks', { failsOnCrash: false }, async (sim) => {
+  let starts = 0;
+  const app = () => {
+    if (starts++ === 0) throw new Error('locked');
+  };
+  await sim.host('app', app, { restart: 'on-failure' }).finished;
 });`,
   );
   write(
     'locks.test.ts',
     "import { simTest } from 'kelpie-dst/vitest';\nimport locks from './locks.sim.js';\nsimTest(locks, { seeds: 2 });",
   );
-  vi.stubEnv('KELPIE_DST_SINGLE_SESSION', '1');
-  onTestFinished(() => void vi.unstubAllEnvs());
   const scenario = `--scenario "./${TESTS}/locks.sim.ts"`;
   expect(shell('npx vitest run locks.test')).toEqual({
     code: 0,
-    output: expect.stringContaining('locks: caveat in 2 runs: Advisory locks'),
+    output: expect.stringContaining('locks: caveat in 2 runs: The program of'),
   });
-  expect(shell(`npx kelpie-dst run ${scenario} --seed 0`).output).toMatch(/caveat +Advisory locks/);
-  expect(shell(`npx kelpie-dst run ${scenario} --seed 0 --json`).output).toContain('"postgres/advisory-locks"');
-  expect(shell(`npx kelpie-dst storm ${scenario} --seeds 2 --workers 1 --out storm`).output).toMatch(/caveat +in 2 runs: Advisory locks/);
-  expect(shell('npx kelpie-dst report storm').output).toMatch(/caveat +in 2 runs: Advisory locks/);
+  expect(shell(`npx kelpie-dst run ${scenario} --seed 0`).output).toMatch(/caveat +The program of/);
+  expect(shell(`npx kelpie-dst run ${scenario} --seed 0 --json`).output).toContain('"restarted/app"');
+  expect(shell(`npx kelpie-dst storm ${scenario} --seeds 2 --workers 1 --out storm`).output).toMatch(/caveat +in 2 runs: The program of/);
+  expect(shell('npx kelpie-dst report storm').output).toMatch(/caveat +in 2 runs: The program of/);
 });

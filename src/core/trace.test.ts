@@ -31,12 +31,6 @@ describe('rolling hash', () => {
     expect(new Set(records.map((record) => digestOf(record))).size).toBe(records.length);
   });
 
-  it('has the digests of 0.6.0 in version 1', () => {
-    const hash = new RollingHash(1);
-    hash.value([{ n1: 'n2', nested: { n1: 'n1' } }]);
-    expect(hash.digest()).toBe('fcd9a28d103ea7b8');
-  });
-
   it('does not depend on the order of fields, but on everything else', () => {
     fc.assert(
       fc.property(fc.jsonValue(), fc.jsonValue(), (a, b) => {

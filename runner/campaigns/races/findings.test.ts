@@ -21,7 +21,7 @@ test.each([
 test.each([
   ['the same cell at another hold', cause({ cells: ['users.coins', 'users.views'], lateWrite: 'set coins' })],
   ['another cell that the same statement overwrites', cause({ cells: ['users.name'] })],
-  ['a sighting in a shard of 0.4.0', cause({}, { site: undefined })],
+  ['a sighting without a site', cause({}, { site: undefined })],
 ])('a finding explains %s', (_what, other) => expect(explains(cause(), other)).toBe(true));
 
 test('calls to two providers without a timeout are two findings', () => {
@@ -40,16 +40,17 @@ test('a request whose name ends like a number gets an id of its own', () => {
   expect(numbered('race/a#2', ['race/a', 'race/a#2'])).toBe('race/a#2#2');
 });
 
-const saved = (id: string, exactId: string, formerId = id): Saved => ({ finding: { id, exactId }, formerId }) as Saved;
+const saved = (id: string, exactId: string): Saved => ({ finding: { id, exactId } }) as Saved;
 const acceptedBy = (id: string, all: readonly Saved[]): readonly string[] =>
   all.flatMap((one) => (withAcceptance(one, all, new Map([[id, 'known']])).accepted === undefined ? [] : [one.finding.id]));
 
-test('a former id accepts its finding, unless that is the id of another one today', () => {
-  const renamed = saved('check-then-insert/a', 'check-then-insert/a@orders', 'lost-update/a');
-  expect(acceptedBy('lost-update/a', [renamed])).toEqual(['check-then-insert/a']);
-  expect(acceptedBy('lost-update/a', [renamed, saved('lost-update/a', 'lost-update/a@users.coins', 'lost-update/a#2')])).toEqual([
-    'lost-update/a',
-  ]);
+test('an id of another kind accepts nothing, and the report has its replacement with the reason', () => {
+  const searched = { file: 'a.js', unfinished: [], unmatched: [], explored: { notes: [], notTried: [], tried: { pairs: 1 } } };
+  const all = ['a', 'b'].map((name) => ({ finding: { id: `write-skew/${name}`, exactId: `write-skew/${name}@orders`, level: 'error' } }));
+  expect(reportOf(searched, all, new Map([['lost-update/a@orders', 'known']]))).toMatchObject({
+    verdict: 'violation',
+    unmatched: [expect.stringMatching(/accepts lost-update\/a@orders, .* replace it with: "write-skew\/a@orders": "known"$/)],
+  });
 });
 
 test('an exact id stays with its data, whichever finding comes first', () => {
@@ -60,13 +61,9 @@ test('an exact id stays with its data, whichever finding comes first', () => {
   ]);
 });
 
-test('the ids of 0.4.0 stay with a finding whose kind has changed', () => {
-  const renamed = { id: 'lost-update/a', exactId: 'lost-update/a@shifts.doctor' };
-  const skew = { ...saved('write-skew/a', 'write-skew/a@shifts.doctor', renamed.id), renamed };
-  const next = numbered('lost-update/a', takenIds([skew]));
-  const all = [skew, saved(next, 'lost-update/a@users.coins')];
-  for (const id of Object.values(renamed)) expect(acceptedBy(id, all)).toEqual(['write-skew/a']);
-  expect(acceptedBy('lost-update/a#2', all)).toEqual([next]);
+test('a finding counts where the ids of the kind that it refines are numbered', () => {
+  const skew = { ...saved('write-skew/a', 'write-skew/a@shifts.doctor'), reservedId: 'lost-update/a' };
+  expect(numbered('lost-update/a', takenIds([skew]))).toBe('lost-update/a#2');
 });
 
 test('accepting all keeps the reasons that are there, and covers no later finding', () => {
@@ -83,7 +80,7 @@ test.each([
   ['warning', [['race/a', 'known']], 'pass'],
 ])('with --fail-on %s and the accepted ids %j, a warning gives the verdict %s', (failOn, accepted, verdict) => {
   const explored = { notes: [], notTried: [], tried: { pairs: 1 } };
-  const warning = { finding: { id: 'race/a', level: 'warning' }, formerId: 'race/a' };
+  const warning = { finding: { id: 'race/a', level: 'warning' } };
   const searched = { file: 'a.js', failOn, unfinished: [], unmatched: [], explored };
   expect(reportOf(searched as never, [warning] as never, new Map(accepted as never)).verdict).toBe(verdict);
 });
@@ -108,7 +105,6 @@ test('a finding that rests on an assumption explains its like, but no error', ()
 
 const located = (name: string, code?: string) => ({
   finding: { id: `lost-update/${name}`, level: 'error', requests: [name, name], alsoWith: [], count: 2 },
-  formerId: `lost-update/${name}`,
   code,
 });
 
@@ -118,11 +114,6 @@ test('findings with the same code are one, which each of their ids accepts', () 
   expect(add).toMatchObject({ count: 4, alsoWith: ['addAsGuest'], sameAs: ['lost-update/addAsGuest'], accepted: 'known' });
   expect(others.map(({ id, accepted }) => accepted ?? id)).toEqual(['lost-update/pay', 'lost-update/a', 'lost-update/b']);
   expect([...withAllAccepted(all.slice(0, 3), new Map(), 'later').keys()]).toEqual(['lost-update/add', 'lost-update/pay']);
-});
-
-test('a warning is accepted by the id that it had as an error', () => {
-  const warning = { ...saved('further-entry/a', 'further-entry/a@warning'), asError: ['check-then-update/a@audits'] };
-  expect(acceptedBy('check-then-update/a@audits', [warning])).toEqual(['further-entry/a']);
 });
 
 function codeFor(name: string, writes: string[], more = {}) {

@@ -276,7 +276,7 @@ describe('the command', () => {
 
     const shards = ['shard-1', 'shard-2', 'shard-3'];
     // The position of a run in its shard decides whether it is repeated.
-    const bare = (report: StormReport) => ({ ...timeless(report), determinismChecks: null, twins: null });
+    const bare = (report: StormReport) => ({ ...timeless(report), determinismChecks: null });
     const whole = kelpie('report', ...shards, '--json', '--out', 'together');
     expect(bare(reportOf(whole.stdout))).toEqual(bare(reportOf(before)));
     expect(readFileSync(join(folder, 'together', 'report.json'), 'utf8')).toBe(whole.stdout);

@@ -55,12 +55,12 @@ describe('a run', () => {
   test('that does what the spec allows has no divergence', () => {
     const conformance = observing(on, { ...on, lamp: 'b' }, off, on);
     expect(conformance.violations()).toEqual([]);
-    expect(conformance.report()).toEqual({ Lamp: { steps: 4, states: 2, divergences: 0, instances: 2, walks: 2, left: {} } });
+    expect(conformance.report()).toEqual({ Lamp: { steps: 4, states: 2, divergences: 0, instances: 2, left: {} } });
   });
 
   test('that does not has a violation with instance, state, event and allowed steps; other instances are still checked', () => {
     const conformance = observing(on, on, off, { ...off, lamp: 'b' }, { ...on, lamp: 'c' });
-    expect(conformance.report()).toEqual({ Lamp: { steps: 4, states: 2, divergences: 2, instances: 3, walks: 3, left: {} } });
+    expect(conformance.report()).toEqual({ Lamp: { steps: 4, states: 2, divergences: 2, instances: 3, left: {} } });
     expect(conformance.violations()).toEqual([
       {
         invariant: 'Lamp',
@@ -84,7 +84,7 @@ describe('a run', () => {
       states: 2,
       divergences: 0,
       instances: 1,
-      walks: 1,
+
       left: { 'a burnt lamp': 1 },
     });
   });

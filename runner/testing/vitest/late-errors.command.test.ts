@@ -7,17 +7,16 @@ const project = new UserProject({
   'late.test.js': `import { simTest } from 'kelpie-dst/vitest';
     import { expect } from 'vitest';
     const after = (ms) => setTimeout(() => expect.soft(1).toBe(2), ms);
-    const [old, current] = ['0.8', '0.10'].map((defaults) => ({ defaults, seeds: 2 }));
-    simTest('later than 0.8.0 looked', old, () => void after(500));
-    simTest('unreferenced', current, () => void after(20).unref());
-    simTest.fails('at once', old, () => void after(20));
-    simTest.fails('later', current, () => void after(500));`,
+    simTest('after 4 s', { seeds: 2 }, () => void after(4500));
+    simTest('unreferenced', { seeds: 2 }, () => void after(20).unref());
+    simTest.fails('at once', { seeds: 2 }, () => void after(20));
+    simTest.fails('later', { seeds: 2 }, () => void after(500));`,
 });
 afterAll(() => project.remove());
 
 test('they fail a test when other errors would', () => {
   const { code, output } = project.shell('vitest run --reporter=verbose');
   expect(code, output).toBe(0);
-  expect(output).toMatch(/later than 0\.8\.0 looked: caveat.*expected 1 to be 2.*'0\.10'/);
+  expect(output).toMatch(/after 4 s: caveat.*expected 1 to be 2/);
   expect(output).toMatch(/unreferenced: caveat.*expected 1 to be 2/);
 });

@@ -7,6 +7,7 @@ import { simulateCase } from '../../../runner/runs/simulate-case.js';
 import { catalogue } from '../../kelpie-catalogue.js';
 import { add, cell } from './cells.js';
 import { breaking, drill, isDrill } from './drill.js';
+import { mayNameGroup } from '../../../runner/stored/accepted.js';
 
 async function played(steps, seed = 1) {
   const scenario = drill({ id: 'full-store', summary: 'A drill of this test', steps });
@@ -38,20 +39,19 @@ test('a failed expectation says in words what was seen, and its story begins wit
   }
 });
 
-test('each expectation has its own id, which no value changes, beside the id of 0.9.0', async () => {
+test('each expectation has its own id, which no value changes', async () => {
   const failing = (what, seen) => async (rig) => rig.expect(what, seen, 0);
   const steps = [{ a: failing('x', 1) }, { a: failing(['x', 'given'], 'other') }, { a: failing('y', 1) }, { b: failing('x', 1) }];
   const results = [];
   for (const one of steps) results.push((await played(one)).result);
   const kinds = results.map(({ kind }) => kind);
   expect(kinds.map((kind) => kinds.indexOf(kind))).toEqual([0, 0, 2, 3]);
-  expect(new Set(results.map(({ placed }) => placed.formerKind))).toEqual(new Set(['answers-fit-requests-6e6e7c3c']));
 });
 
-test('a wait in vain is a failed expectation, and keeps the id of the crash that it was in 0.9.0', async () => {
+test('a wait in vain is a failed expectation, and the id of the crash that it was in 0.9.0 gets a replacement', async () => {
   const { run, result } = await played({ waits: (rig) => rig.until('the node finds the other store', () => false) });
   expect(run.violations[0].seen).toBe('whether the node finds the other store: not within a minute');
-  expect(result.placed.formerKind).toBe('crash-f9a4fb7c');
+  expect(mayNameGroup('kelpie/crash-f9a4fb7c@no-fault', `kelpie/${result.kind}@no-fault`)).toBe(true);
 });
 
 test('invariants judge each step on its own, except those that it breaks on purpose', async () => {

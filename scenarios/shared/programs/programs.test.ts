@@ -12,6 +12,7 @@ import { generatedActors } from '../../actors/generated-actors.js';
 import { largeState } from '../../actors/large-state.js';
 import { phantomList } from '../../actors/phantom-list.js';
 import { PROGRAM_OPERATION_KINDS } from './operation-kinds.js';
+import { upgradedOperation } from '../../../runner/stored/kelpie.js';
 
 const drawn = (seed: number, scenario: Scenario = generatedActors): Case => draw(seed, scenario, { faults, profile: 'none' });
 
@@ -191,7 +192,10 @@ it.each([
   [phantomList, { kind: 'rearrange', shelf: 's1', puts: ['i1', 'i2'], takes: ['i1'], spoils: false }, 'item/i2'],
   [largeState, { kind: 'change', archive: 'a1', clears: true, values: { k1: 100_001, k2: null }, state: 10, resultBytes: 0 }, 'k1'],
 ])('$id runs the operations that 0.4.0 has saved', { tags: 'slow' }, async (scenario, operation, key) => {
-  const run = caseOf([{ ...operation, deadlineMicros: 4_000_000 }], scenario);
+  const run = caseOf(
+    [upgradedOperation(scenario.id, { op: 'c1-1', client: 1, atMicros: 0, ...operation, deadlineMicros: 4_000_000 })],
+    scenario,
+  );
   expect(wrongInWorkload(run, scenario)).toBeUndefined();
   const result = await simulate(run, { scenario, faults, record: true });
   expect(result.run.verdict).toBe('pass');

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { buggifyPort } from '../../core/former-fields.js';
 import { type MessageHandler, type NodeId, neverBuggify, type Platform, type ProgramEvent } from '../../core/ports.js';
 import { randomOf } from '../../sim/random.js';
 import { Deadlines } from '../primitives/deadlines.js';
@@ -26,7 +25,7 @@ function wire(copies: number, late: (() => void)[] = []) {
         listen: (handler: MessageHandler) => void handlers.set(node, handler),
         close: () => Promise.resolve(),
       },
-      ...buggifyPort(neverBuggify),
+      buggify: neverBuggify,
     } as unknown as Platform;
     return new Rpc(platform, new Deadlines(platform.clock), new Emitter(platform.tracer));
   };

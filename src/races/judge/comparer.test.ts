@@ -4,7 +4,7 @@ import { scaled } from '../../fixtures/effort.js';
 import type { Fact } from '../facts.js';
 import { Comparer } from './comparer.js';
 
-const NONE = { volatile: [], names: [], journals: [], ignored: [] };
+const NONE = { volatile: [], names: [], ignored: [] };
 const plain = new Comparer(NONE);
 const IDS = [701_370_001, 701_370_002, 701_370_003, 701_370_004];
 

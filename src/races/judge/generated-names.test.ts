@@ -17,7 +17,7 @@ test.each([
   ['aBcde', 'xQwYz'],
 ])('after the codes %s and %s, another code is the same state, and other data is not', (...codes) => {
   const outcomes = codes.map((code) => ({ results: [], state: stateOf(code) }));
-  const comparer = new Comparer(withLearned({ volatile: [], names: [], journals: [], ignored: [] }, [outcomes]));
+  const comparer = new Comparer(withLearned({ volatile: [], names: [], ignored: [] }, [outcomes]));
   const differing = (state: Fact[]) => comparer.differing(stateOf('k9LmN'), state);
   expect(comparer.isEqual(stateOf('k9LmN'), stateOf('pQrSt'))).toBe(true);
   expect(differing(stateOf('pQrSt', 2))).toEqual(['redis link:total']);

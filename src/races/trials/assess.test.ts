@@ -10,7 +10,7 @@ import { RACE_PROBLEMS } from './concurrent/assess.js';
 import { INTERRUPTION_PROBLEMS } from './interrupted/assess.js';
 import { trialKindOf } from './lookup.js';
 
-const RULES = { volatile: [], names: [], journals: ['audit'], ignored: [] };
+const RULES = { volatile: [], names: [], records: [{ path: 'audit', why: 'it records attempts', coversReads: true }], ignored: [] };
 const comparer = new Comparer(RULES);
 
 /** Responses to the request `take`, each with a status and a body. */

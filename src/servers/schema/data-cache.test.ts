@@ -27,10 +27,9 @@ test('makes the data once for equal inputs, and again if the file is damaged or 
   expect([await madeAfter(directory, 'a'), await madeAfter(directory, 'b'), await madeAfter(join(file, 'below'), 'a')]).toEqual([2, 3, 4]);
 });
 
-test('an entry is encrypted, and the plain ones of earlier versions are removed', async () => {
+test('an entry is encrypted', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'kelpie-dst-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
-  writeFileSync(join(directory, 'earlier.gz'), '');
   await cachedData(directory, ['madeUpKey'], async () => new Map([['admins', Buffer.from('madeUpKey')]]));
   const [name = '', ...others] = readdirSync(directory);
   const content = readFileSync(join(directory, name));

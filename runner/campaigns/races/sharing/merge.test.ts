@@ -6,7 +6,7 @@ import { byTurn, Turns } from './turns.js';
 
 function sighting(place: number, requests: string[], id?: string): Sighting {
   const cause = { kind: 'race', level: 'error', isRace: true, sources: [], routes: requests };
-  const confirmed = id && { formerId: id, finding: { id, level: 'error', requests } };
+  const confirmed = id && { finding: { id, level: 'error', requests } };
   return { turn: [0, 3, place], round: 3, trial: String(place), requests, cause, confirmed } as unknown as Sighting;
 }
 

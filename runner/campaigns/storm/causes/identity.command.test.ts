@@ -35,11 +35,19 @@ test('an accepted assertion survives an edit, and hides no later one with the sa
   expect(project.shell(causes[0]?.reproduce ?? '')).toMatchObject({ code: 1, output: expect.stringContaining('expected 40, got 70') });
 });
 
-test('an id of 0.6.0 matches with a warning, and a crash behind it only cuts the run short', () => {
-  write(`${HELPER} await same(9, 10); await same(70, 40); null.total;`, ['shop/assert-66dd43fb@no-fault']);
+const BY_MESSAGE = 'shop/assert-66dd43fb@no-fault';
+
+test('an id from the message accepts its only failure, and a crash behind it only cuts the run short', () => {
+  write(`${HELPER} if (sim.random.chance(1, 2)) await same(9, 10); else return; null.total;`, [BY_MESSAGE]);
+  const { code, causes } = storm();
+  expect({ code, causes }).toMatchObject({ code: 0, causes: [{ acceptedAs: BY_MESSAGE, cutShort: causes[0]?.count }] });
+});
+
+test('it accepts nothing if it could hide another failure, and the report has its replacement with the reason', () => {
+  write(`${HELPER} await same(9, 10); await same(70, 40);`, [BY_MESSAGE]);
   const { code, causes, report } = storm();
-  expect({ code, cutShort: causes.map(({ cutShort }) => cutShort) }).toEqual({ code: 0, cutShort: [0, 4] });
-  expect(report.caveats).toMatchObject([{ text: expect.stringContaining('covers 2 places') }]);
+  expect({ code, causes }).toMatchObject({ code: 1, causes: [{ message: 'assert: expected 10, got 9' }] });
+  expect(report.caveats).toMatchObject([{ text: expect.stringContaining(`replace it with: "${causes[0]?.id}": "known"`) }]);
 });
 
 test('one assertion has a group for each message that it passes on, but not for each number or quoted value in its own message', () => {

@@ -36,7 +36,7 @@ test('a reworded violation keeps its kind and its signature, and shows its new w
   const former = failing('it finds 0');
   const reworded = {
     ...former,
-    violations: former.violations.map((one) => ({ ...one, seen: 'n1 lost it', formerSeen: one.seen, expected: 'no loss' })),
+    violations: former.violations.map((one) => ({ ...one, seen: 'n1 lost it', seenInIds: one.seen, expected: 'no loss' })),
   };
   expect(formKindOf(failing('n1 lost it'))).not.toBe(formKindOf(former));
   expect([formKindOf(reworded), signatureOf(reworded)]).toEqual([formKindOf(former), signatureOf(former)]);
@@ -50,7 +50,7 @@ const stored = (seen: string, fields: object) => {
 };
 
 test.each([{ finding: 'lost' }, { spec: 'Log!Durability' }])(
-  'with %j, the id comes from fields, and that of 0.8.0 still accepts',
+  'with %j, the id comes from fields, and that of its message accepts too',
   (fields) => {
     const failure = stored('it finds 0', fields);
     expect(stored('n1 lost it', fields).kind).toBe(failure.kind);

@@ -19,14 +19,14 @@ test('a release that is not known has concurrent sessions', async () => {
   expect(await concurrentBuild(directory)).toMatchObject({ isKnown: false, directory });
 });
 
-test('it has none if the edits apply, but a waiting session is never woken', { tags: 'full' }, async () => {
+test('it is an error if the edits apply, but a waiting session is never woken', { tags: 'full' }, async () => {
   const alarms = vi.spyOn(Cluster.prototype, 'setAlarm').mockReturnValue();
-  expect(await concurrentBuild(directory)).toBeUndefined();
+  await expect(concurrentBuild(directory)).rejects.toThrow('Versions 0.6.0 to 0.6.4 work: npm install');
   expect(alarms).toHaveBeenCalled();
   alarms.mockRestore();
 });
 
-test('it has none if an edit does not apply', { tags: 'full' }, async () => {
+test('it is an error if an edit does not apply', async () => {
   writeFileSync(binary, readFileSync(binary, 'latin1').replace('Pending ops context', 'Waiting ops context'), 'latin1');
-  expect(await concurrentBuild(directory)).toBeUndefined();
+  await expect(concurrentBuild(directory)).rejects.toThrow('Versions 0.6.0 to 0.6.4 work: npm install');
 });
