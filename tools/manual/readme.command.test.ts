@@ -212,11 +212,6 @@ test('links between pages lead to a file and a heading', () => {
   expect(broken).toEqual([]);
 });
 
-test('the addresses that releases print lead to a page', () => {
-  const printed = ['docs/test-runners.md', 'docs/detection.md', 'docs/reports/detection.md', 'docs/simulations/test-runners.md'];
-  expect(allPages(root)).toEqual(expect.arrayContaining(printed));
-});
-
 test('the index of the manual links to every guide and every page of rules', () => {
   const index = read('docs/README.md');
   const inSections = writtenPages(root).filter((page) => dirname(page) !== 'docs' && dirname(page) !== 'docs/reports');

@@ -102,13 +102,11 @@ function restOf(page: Page): readonly string[] {
   const rest = [...page.all.values()]
     .filter(({ name }) => !page.shown.has(name))
     .sort((a, b) => (a.name.toLowerCase() < b.name.toLowerCase() ? -1 : 1));
-  const current = rest.filter(({ isDeprecated }) => !isDeprecated);
   const described = (one: Export): string => `- ${linkTo(one, page)}: ${one.text.replace(/(?<=\.) [A-Z`].*/, '')}`;
-  const types = current.filter(({ isValue }) => !isValue).map((one) => linkTo(one, page));
+  const types = rest.filter(({ isValue }) => !isValue).map((one) => linkTo(one, page));
   const sections = [
-    ['Other functions, classes and constants', current.filter(({ isValue }) => isValue).map(described)],
+    ['Other functions, classes and constants', rest.filter(({ isValue }) => isValue).map(described)],
     ['Other types', types.length === 0 ? [] : ['Each link opens the documented source.', '', types.join(',\n')]],
-    ['Former names', rest.filter(({ isDeprecated }) => isDeprecated).map((one) => `- \`${one.name}\`: ${one.text}`)],
   ] as const;
   return sections.flatMap(([title, lines]) => (lines.length === 0 ? [] : [`## ${title}`, '', ...lines, '']));
 }
