@@ -45,6 +45,8 @@ export interface Agent {
   readonly name: string;
   readonly system: string;
   readonly tools: readonly Tool[];
+  /** Those that it may ask. */
+  readonly agents: readonly string[];
   readonly blocks: readonly Block[];
   readonly working: Readonly<Record<string, TraceValue>>;
   readonly passages: readonly string[];
@@ -61,6 +63,7 @@ export const newAgent = (id: string, incarnation: string): Agent => ({
   name: '',
   system: '',
   tools: [],
+  agents: [],
   blocks: [],
   working: {},
   passages: [],

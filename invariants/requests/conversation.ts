@@ -3,7 +3,7 @@
  * an agent has several futures, until something that it shows rules the others out.
  */
 import type { TraceValue } from '../../src/core/ports.js';
-import { AGENT_ITERATIONS_MAX, AGENT_TEXT_BYTES_MAX, TURNS_SHOWN_MAX } from '../../src/kelpie/tuning.js';
+import { AGENT_ITERATIONS_MAX, AGENT_TEXT_BYTES_MAX } from '../../src/kelpie/tuning.js';
 import type { Agent, Message, ToolRequest, Turn, Work } from './agent-model.js';
 import type { PeerRequest, PeerResponse } from './request-events.js';
 import { type Fields, isFields } from './request.js';
@@ -122,18 +122,18 @@ function exchangeOf({ turns }: Agent, { end }: Message): readonly Turn[] {
 
 function shownTurns(agent: Agent): readonly Turn[] {
   const current = agent.turns.slice((agent.work?.firstTurn ?? 1) - 1);
-  const newest = [...agent.messages.flatMap((message) => exchangeOf(agent, message)), ...current].slice(-TURNS_SHOWN_MAX);
-  return newest.slice(newest.findIndex(({ role }) => role === 'user'));
+  return [...agent.messages.flatMap((message) => exchangeOf(agent, message)), ...current];
 }
 
 /** The request of the step at which the agent waits. */
 export function requestOf(agent: Agent): Omit<PeerRequest, 'step'> {
-  const { work, system, blocks, tools } = agent;
+  const { work, system, blocks, tools, agents } = agent;
   if (work?.tool !== undefined) return { service: work.tool.service, operation: work.tool.operation, body: work.tool.body };
   const core = blocks.map(({ label, text }) => `${label}: ${text}`).join('\n');
   const own = tools.map((tool): TraceValue => Object.fromEntries(Object.entries(tool).filter(([field]) => SHOWN_OF_TOOLS.includes(field))));
   const messages = [{ role: 'system', content: core === '' ? system : `${system}\n\n${core}` }, ...shownTurns(agent)];
-  return { service: 'model', operation: 'chat', body: { messages, tools: [...own, ...Object.keys(BUILT_IN)] } };
+  const builtIn = Object.keys(BUILT_IN).filter((name) => name !== 'ask_agent' || agents.length > 0);
+  return { service: 'model', operation: 'chat', body: { messages, tools: [...own, ...builtIn] } };
 }
 
 /** Leaves out of a request to the model what `requestOf` does not predict: the words of errors, built-in tools and providers. */

@@ -22,9 +22,9 @@ const WITHOUT_EFFECT: readonly string[] = ['refused', 'status-429'];
 const NOT_FOUND: Answer = { refused: 'not-found' };
 const stampOf = ({ id, incarnation, version }: Agent): Answer => ({ result: { id, incarnation, version } });
 
-function viewOf({ id, incarnation, version, name, system, tools, blocks, messages }: Agent): Answer {
+function viewOf({ id, incarnation, version, name, system, tools, agents, blocks, messages }: Agent): Answer {
   const pending = messages.filter(({ end }) => end === undefined).length;
-  return { result: { id, incarnation, version, name, system, tools, blocks, pending } };
+  return { result: { id, incarnation, version, name, system, tools, ...(agents.length > 0 && { agents }), blocks, pending } };
 }
 
 function endOf(agent: Agent, { incarnation, message, turnsAfter }: Asking<'read'>): Answer {

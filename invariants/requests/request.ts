@@ -15,6 +15,7 @@ export type Profile = {
   readonly name?: string;
   readonly system?: string;
   readonly tools?: readonly Tool[];
+  readonly agents?: readonly string[];
   readonly blocks?: readonly { readonly label: string; readonly text: string | null }[];
 };
 
@@ -54,15 +55,15 @@ const block = (label: string, text: string | null): NonNullable<Profile['blocks'
 /** No two are equal. One without a name cannot create an agent. A wrong one has something right before its mistake. */
 export const PROFILES: Readonly<Record<string, readonly [profile: Profile, refusal?: string]>> = {
   plain: [{ name: 'Plain' }],
-  served: [{ name: 'Served', system: 'Use your tools.', tools: SERVED, blocks: [block('persona', 'careful'), block('human', 'Zoë')] }],
+  served: [{ name: 'Served', system: 'Use your tools.', tools: SERVED, agents: ['absent'], blocks: [block('persona', 'careful'), block('human', 'Zoë')] }],
   sandboxed: [{ name: 'Sandboxed', tools: [...SERVED, ...PROGRAMS] }],
-  'fewer-tools': [{ name: 'Few', system: '', tools: [ADD] }],
+  'fewer-tools': [{ name: 'Few', system: '', tools: [ADD], agents: ['other'] }],
   'other-blocks': [{ name: '名', blocks: [block('plan', 'line 1\nline 2'), block('persona', ''), block('plan', 'later')] }],
   'fewer-blocks': [{ name: '', system: 'Forget.', blocks: [block('persona', null), block('absent', null)] }],
   'one-block': [{ blocks: [block('a/b %ü?', ' ')] }],
   'other-persona': [{ blocks: [block('persona', 'bold')] }],
   'no-persona': [{ blocks: [block('persona', null)] }],
-  'no-tools': [{ tools: [] }],
+  'no-tools': [{ tools: [], agents: [] }],
   'longest-name': [{ name: 'é'.repeat(128) }],
   'long-name': [{ name: `${'é'.repeat(128)}x`, system: 'Never stored.' }, 'too-large'],
   'twin-tools': [{ name: 'Twins', tools: [ECHO, ECHO] }, 'invalid-argument'],

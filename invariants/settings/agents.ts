@@ -13,7 +13,7 @@ type Step = { readonly actor: string; readonly incarnation: string; readonly mes
 export const stepKeyOf = ({ actor, incarnation, message, step }: Step): string => `${idOf(actor)}/${incarnation}/${message}/${step}`;
 
 /** A request to the model may be repeated, and is after these. */
-const WORTH_REPEATING = /^(?:refused|reset|timeout|status-(?:429|5\d\d))$/;
+const WORTH_REPEATING = /^(?:refused|reset|timeout|truncated|status-(?:40[89]|429|5\d\d))$/;
 
 const modelCallsAreRepeated: Rule = {
   what: 'attempts for a call of the model that keeps failing',
@@ -107,12 +107,22 @@ export const AGENT_PROMISES = {
       }),
     ],
   },
+  'agents.modelMicros': {
+    atMost: { checkedBy: 'waits-end-under-faults' },
+    atLeast: [
+      span({
+        what: 'waits for the model',
+        from: { 'peer.call': ({ key, service }) => (service === 'model' ? key : undefined) },
+        to: { 'peer.answer': ({ key, outcome }) => (outcome === 'timeout' ? key : undefined) },
+      }),
+    ],
+  },
   'agents.peerMicros': {
     atMost: { checkedBy: 'waits-end-under-faults' },
     atLeast: [
       span({
         what: 'waits for a service',
-        from: { 'peer.call': ({ key }) => key },
+        from: { 'peer.call': ({ key, service }) => (service === 'model' ? undefined : key) },
         to: { 'peer.answer': ({ key, outcome }) => (outcome === 'timeout' ? key : undefined) },
       }),
     ],

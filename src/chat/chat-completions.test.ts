@@ -110,6 +110,9 @@ test.each([
   ['no tokens left', { choices: [{ finish_reason: 'length', message: { content: 'Ye' } }] }, { type: 'cut', text: 'Ye' }],
   ['a cut call', { choices: [{ ...calls('{}').choices[0], finish_reason: 'length' }] }, { type: 'cut', text: '' }],
   ['a filter', { choices: [{ finish_reason: 'content_filter' }] }, { type: 'cut', reason: 'finish_reason content_filter' }],
+  ['an unknown reason', { choices: [{ finish_reason: 'repetition', message: { content: 'is is' } }] }, { type: 'cut', text: 'is is' }],
+  ['the reason of a gateway', { choices: [{ finish_reason: 'STOP', message: { content: 'Yes.' } }] }, { type: 'text', text: 'Yes.' }],
+  ['no reason', { choices: [{ finish_reason: null, message: { content: 'Yes.' } }] }, { type: 'text', text: 'Yes.' }],
   ['no choice at all', { choices: [] }, { type: 'malformed' }],
 ])('an answer with %s', async (_, answer, expected) => {
   expect((await chat(ask, answer)).body).toMatchObject(expected);

@@ -2,8 +2,8 @@
 import { chatName } from './chat-tools.js';
 import { type Fields, fieldsIn, isFields, objectsIn, type PlainAnswer, type PlainTool, parsed } from './plain-protocol.js';
 
-/** Values of `finish_reason` for a model that was stopped. Those for a natural end differ more among servers, and some send none. */
-const STOPPED: readonly unknown[] = ['length', 'model_length', 'content_filter', 'error', 'abort', 'insufficient_system_resource'];
+/** The values of `finish_reason` for a natural end, in lower case. Gateways pass on those of their providers. Some servers never send one. */
+const FINISHED: readonly string[] = ['', 'stop', 'tool_calls', 'function_call', 'eos', 'eos_token', 'stop_sequence', 'end_turn', 'tool_use'];
 /** The calls for one message must fit into one response of its agent. */
 const KEPT_BYTES_MAX = 128_000;
 const BAD_GATEWAY = 502;
@@ -21,7 +21,7 @@ export function answerOf(completion: unknown, model: string, tools: readonly Pla
   const { content, refusal, tool_calls: calls } = fieldsIn(message);
   const text = textOf(content) || textOf(refusal);
   const providerMessage = keptOf(fieldsIn(message), model);
-  if (STOPPED.includes(reason)) return { type: 'cut', text, reason: `finish_reason ${String(reason)}`, providerMessage };
+  if (!FINISHED.includes(String(reason ?? '').toLowerCase())) return { type: 'cut', text, reason: `finish_reason ${String(reason)}`, providerMessage };
   if (!isFields(message)) return { type: 'malformed' };
   const [call] = objectsIn(calls);
   if (call === undefined) return text.trim() === '' ? { type: 'empty' } : { type: 'text', text, providerMessage };

@@ -3,7 +3,6 @@
  * may import nothing else of the runtime but its events, so that they stay independent of its logic.
  */
 export { AGENT_ITERATIONS_MAX, AGENT_MESSAGES_KEPT, AGENT_PAUSE_MICROS_MAX, AGENT_TEXT_BYTES_MAX } from './agents/agent-state.js';
-export { TURNS_SHOWN_MAX } from './agents/conversation.js';
 export { PEER_PAUSE } from './agents/peers.js';
 export { REMOVAL_MICROS, TURN_MICROS } from './actor/trials.js';
 export { BUGGIFY_MOMENT_MICROS } from './buggify.js';

@@ -12,7 +12,10 @@ const TOOLS = [
 ];
 
 /** What clients create under this id. Nobody changes the system prompt and the tools later. */
-export const agentSpec = (agent: string): AgentSpec => ({ name: agent, system: `You are ${agent}.`, tools: TOOLS });
+/** Those that messages ask, of which `nobody` never exists. */
+const ASKED: readonly string[] = ['g1', 'g2', 'g3', 'nobody'];
+
+export const agentSpec = (agent: string): AgentSpec => ({ name: agent, system: `You are ${agent}.`, tools: TOOLS, agents: ASKED });
 
 /** The memory block that an operation adds to an agent. Its text follows from its label, so that a read can be judged. */
 export const blockOf = (agent: string, op: string): { readonly label: string; readonly text: string } => ({
@@ -32,7 +35,15 @@ const STAMP = { id: '', incarnation: '', version: 0 };
 /** The answer to `create`, `update` and `delete`. */
 export const stampOf = (agent: string): AnswerCheck => all(hasFormOf(STAMP), isAbout(agent));
 
-const VIEW = { ...STAMP, name: '', system: '', tools: [{ name: '', repeatable: false }], blocks: [{ label: '', text: '' }], pending: 0 };
+const VIEW = {
+  ...STAMP,
+  name: '',
+  system: '',
+  tools: [{ name: '', repeatable: false }],
+  agents: [''],
+  blocks: [{ label: '', text: '' }],
+  pending: 0,
+};
 
 /** The answer to `get`. */
 export const viewOf = (agent: string): AnswerCheck =>

@@ -13,6 +13,7 @@ export const AGENT_KNOBS = {
   'agents.sweepMicros': { min: SECOND, max: 3 * SECOND, normal: 2 * SECOND },
   'agents.sweepPage': { min: 2, max: 20, normal: 4 },
   'agents.takeOverMicros': { min: 8 * SECOND, max: 12 * SECOND, normal: 8 * SECOND },
+  'agents.modelMicros': { min: 1_800_000, max: 6 * SECOND, normal: 2 * SECOND },
   'agents.peerMicros': { min: 1_800_000, max: 2 * SECOND, normal: 2 * SECOND },
   'agents.peerTries': { min: 3, max: 4, normal: 4 },
   'agents.askMicros': { min: 15 * SECOND, max: 20 * SECOND, normal: 20 * SECOND },

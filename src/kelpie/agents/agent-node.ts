@@ -3,6 +3,7 @@ import type { AgentEvent, MemoryEvent } from '../events/kelpie-events.js';
 import type { Clock, Micros, Platform } from '../../core/ports.js';
 import type { ActorType } from '../actor/actor.js';
 import { batchSize } from '../buggify.js';
+import type { Rpc } from '../calls/rpc.js';
 import type { ClusterClock } from '../storage/cluster-clock.js';
 import { Emitter } from '../emitter.js';
 import type { NodeAccess, NodeService } from '../node-service.js';
@@ -40,6 +41,10 @@ export class AgentNode implements NodeService<AgentParts & ReadParts>, AgentHost
 
   get clusterClock(): ClusterClock | undefined {
     return this.#access?.runtime.clusterClock;
+  }
+
+  listen(rpc: Rpc): void {
+    this.#driver.listen(rpc);
   }
 
   start(access: NodeAccess<AgentParts & ReadParts>): void {

@@ -13,9 +13,11 @@ export interface AgentOptions {
   readonly sweepMicros: Micros;
   /** Agents that one sweep looks at. If it finds an abandoned message, it looks at all. */
   readonly sweepPage: number;
-  /** Another node takes over a step that has made no progress for this long. It must be longer than any step takes, and at least `peerMicros` times `peerTries`. */
+  /** Another node takes over a step that has made no progress for this long, unless its node is still waiting for the model. At least `peerMicros` times `peerTries`. */
   readonly takeOverMicros: Micros;
-  /** Longest time of one request to the model, a tool or an HTTP resource. */
+  /** Longest time of one request to the model. If only `peerMicros` is set, that applies to the model too. */
+  readonly modelMicros: Micros;
+  /** Longest time of one request to a tool or an HTTP resource. */
   readonly peerMicros: Micros;
   /** Largest number of requests for one step. */
   readonly peerTries: number;
@@ -38,6 +40,8 @@ const AGENT_DEFAULTS: AgentOptions = {
   sweepMicros: 10_000_000,
   sweepPage: 200,
   takeOverMicros: 180_000_000,
+  // As in the clients of OpenAI and Anthropic.
+  modelMicros: 600_000_000,
   peerMicros: 30_000_000,
   peerTries: 4,
   conversationBytesMax: MESSAGE_BYTES_MAX,
@@ -55,6 +59,7 @@ const RANGES: Ranges<keyof AgentOptions> = {
   sweepMicros: [1_000, HOUR],
   sweepPage: [1, 10_000],
   takeOverMicros: [1_000, HOUR],
+  modelMicros: [1, HOUR],
   peerMicros: [1, 120_000_000],
   peerTries: [1, 10],
   conversationBytesMax: [1_000, MESSAGE_BYTES_MAX],
@@ -67,7 +72,8 @@ const RANGES: Ranges<keyof AgentOptions> = {
 
 /** The default settings with these changes. Errors: `invalid-argument`, with the field, its value and the legal ones. */
 export function agentOptions(changes: Partial<AgentOptions> = {}): AgentOptions {
-  const options = changedSettings('agents', AGENT_DEFAULTS, RANGES, changes);
+  const checked = changedSettings('agents', AGENT_DEFAULTS, RANGES, changes);
+  const options = { ...checked, modelMicros: changes.modelMicros ?? changes.peerMicros ?? checked.modelMicros };
   const { peerMicros, peerTries, takeOverMicros, journalSegmentBytes, journalBytesMax } = options;
   if (takeOverMicros < peerMicros * peerTries) {
     throw new KelpieError(

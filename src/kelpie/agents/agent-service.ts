@@ -40,6 +40,8 @@ export interface AgentView extends AgentStamp {
   readonly name: string;
   readonly system: string;
   readonly tools: readonly AgentTool[];
+  /** The agents that it may ask. Absent if there are none. */
+  readonly agents?: readonly string[];
   readonly blocks: readonly { readonly label: string; readonly text: string }[];
   /** Messages without a response yet. */
   readonly pending: number;
@@ -86,7 +88,7 @@ export interface MessageView extends Omit<MessageOutcome, 'status'> {
 
 /** Reads accept a `key` too, so that one object serves all calls. They are idempotent anyway. */
 const CALL_OPTIONS: OptionNames<AgentCallOptions> = { key: true, deadlineMicros: true };
-const PROFILE_FIELDS: OptionNames<AgentChanges> = { name: true, system: true, tools: true, blocks: true };
+const PROFILE_FIELDS: OptionNames<AgentChanges> = { name: true, system: true, tools: true, agents: true, blocks: true };
 /** Callers may pass back what `get` returned. A `key` among the fields works as the option does. */
 const TOLERATED_FIELDS: OptionNames<Omit<AgentView, keyof AgentChanges> & Pick<AgentCallOptions, 'key'>> = {
   id: true,

@@ -13,6 +13,8 @@ const AGENT_NAME_BYTES_MAX = 256;
 /** A system prompt, a message, an answer of the model, or the result of a tool. */
 export const AGENT_TEXT_BYTES_MAX = 16_384;
 const AGENT_TOOLS_MAX = 32;
+/** Agents that one agent may ask. */
+const ASKED_AGENTS_MAX = 100;
 const TOOL_NAME_BYTES_MAX = 64;
 const TOOL_DESCRIPTION_BYTES_MAX = 4_096;
 /** Blocks in one `create` or `update`. */
@@ -43,7 +45,9 @@ export type AgentTool = {
   readonly program?: string;
 };
 
-export type AgentProfile = { readonly name: string; readonly system: string; readonly tools: readonly AgentTool[] };
+export type AgentProfile = { readonly name: string; readonly system: string; readonly tools: readonly AgentTool[];
+/** The agents that it may ask. Absent if there are none. */
+readonly agents?: readonly string[] };
 
 /** The node that works on an agent's messages. `life` is the stored name of its incarnation. */
 export type Driver = { readonly node: string; readonly life: number };
@@ -106,6 +110,8 @@ export interface AgentSpec {
   readonly name: string;
   readonly system?: string;
   readonly tools?: readonly (Omit<AgentTool, 'repeatable'> & { readonly repeatable?: boolean })[];
+  /** Ids of the agents that it may ask with the tool `ask_agent`. It reaches no other. */
+  readonly agents?: readonly string[];
   /** Core memory, in this order. */
   readonly blocks?: readonly { readonly label: string; readonly text: string }[];
 }
@@ -115,6 +121,7 @@ export interface AgentChanges {
   readonly name?: string;
   readonly system?: string;
   readonly tools?: AgentSpec['tools'];
+  readonly agents?: AgentSpec['agents'];
   /** Blocks to add or replace; null removes a block. */
   readonly blocks?: readonly { readonly label: string; readonly text: string | null }[];
 }
@@ -156,8 +163,12 @@ export function changedProfile(profile: AgentProfile | undefined, fields: Fields
   const name = fields['name'] === undefined && profile !== undefined ? profile.name : textField(fields, 'name', AGENT_NAME_BYTES_MAX);
   const system = fields['system'] === undefined ? (profile?.system ?? '') : textField(fields, 'system');
   const tools = fields['tools'] === undefined ? (profile?.tools ?? []) : toolsOf(fields['tools']);
-  return { name, system, tools };
+  const agents = fields['agents'] === undefined ? (profile?.agents ?? []) : agentsOf(fields['agents']);
+  return { name, system, tools, ...(agents.length > 0 && { agents }) };
 }
+
+const agentsOf = (value: Json): readonly string[] =>
+  listOf(value, 'agents', ASKED_AGENTS_MAX).map((item) => agentRef(textField({ 'an item of agents': item }, 'an item of agents')).id);
 
 function toolsOf(value: Json): readonly AgentTool[] {
   const tools = listOf(value, 'tools', AGENT_TOOLS_MAX).map((item): AgentTool => {

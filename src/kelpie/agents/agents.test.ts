@@ -391,7 +391,7 @@ describe('the loop of an agent', () => {
       limited: 'done You said: x',
       broken: 'failed model-status-500',
       garbled: 'failed model-malformed',
-      cut: 'failed model-truncated',
+      cut: 'done You said: x',
       inflated: 'failed model-too-large',
       'lost answer, repeatable': 'done The last of 1 results: {"e":1}',
       'lost answer, once': 'failed tools-timeout',
@@ -404,8 +404,9 @@ describe('the loop of an agent', () => {
   test('pauses for the requested time, and asks other agents by the rules of calls', async () => {
     const { result } = await agentLab({
       script: async ({ service, platform }) => {
-        valueOf(await service.create('a', spec));
-        valueOf(await service.create('b', spec));
+        valueOf(await service.create('a', { ...spec, agents: ['b', 'none'] }));
+        valueOf(await service.create('b', { ...spec, agents: ['a'] }));
+        valueOf(await service.create('c', spec));
         const begun = platform.clock.monotonicMicros();
         const paused = valueOf(await service.sendMessage('a', 'use pause_heartbeats {"seconds":20}'));
         const pausedMicros = platform.clock.monotonicMicros() - begun;
@@ -414,7 +415,9 @@ describe('the loop of an agent', () => {
           await service.sendMessage('a', 'use ask_agent {"agent":"b","text":"use ask_agent {\\"agent\\":\\"a\\",\\"text\\":\\"x\\"}"}'),
         );
         const nobody = valueOf(await service.sendMessage('a', 'use ask_agent {"agent":"none","text":"hi"}'));
-        return { paused, pausedMicros, asked, cycle, nobody };
+        const foreign = valueOf(await service.sendMessage('a', 'use ask_agent {"agent":"c","text":"hi"}'));
+        const alone = valueOf(await service.sendMessage('c', 'use ask_agent {"agent":"a","text":"hi"}'));
+        return { paused, pausedMicros, asked, cycle, nobody, foreign, alone };
       },
     });
     expect(result.paused).toMatchObject({ status: 'done', answer: 'The last of 1 results: the pause is over' });
@@ -422,6 +425,23 @@ describe('the loop of an agent', () => {
     expect(result.asked.answer).toBe('The last of 1 results: You said: hi');
     expect(result.cycle.answer).toContain('error: reentrant');
     expect(result.nobody.answer).toContain('error: not-found');
+    expect(result.foreign.answer).toContain('error: this agent may not ask c; it may ask b, none');
+    expect(result.alone.answer).toBe('I have no tool ask_agent.');
+  });
+
+  test('keeps its step while the model takes longer than takeOverMicros', async () => {
+    const { result, eventLog } = await agentLab({
+      options: { modelMicros: 100 * SECOND },
+      script: async ({ service, judges }) => {
+        valueOf(await service.create('a', spec));
+        judges.service = () => ({ kind: 'delay', micros: 90 * SECOND });
+        return valueOf(await service.sendMessage('a', 'x'));
+      },
+    });
+    expect(result.answer).toBe('You said: x');
+    expect(eventLog.map(({ body }) => body.type).filter((type) => type === 'peer.call' || type === 'drive.takeover')).toEqual([
+      'peer.call',
+    ]);
   });
 });
 

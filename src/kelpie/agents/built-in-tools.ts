@@ -1,6 +1,6 @@
 /** The tools that every agent has, as the model sees them. `memory-tools.ts` and `loop.ts` carry them out. */
 import type { Json } from '../values/json.js';
-import { AGENT_PAUSE_MICROS_MAX, type AgentTool } from './agent-state.js';
+import { AGENT_PAUSE_MICROS_MAX, type AgentProfile } from './agent-state.js';
 import { integer, type JsonSchema, type ModelTool, objectSchema, text } from './tool-schemas.js';
 import { SECOND } from '../../core/time.js';
 import { KelpieError } from '../values/errors.js';
@@ -16,6 +16,12 @@ const HTTP_TOOLS = [
   httpTool('http_put', 'Writes to the HTTP service.'),
   httpTool('http_delete', 'Deletes from the HTTP service.'),
 ];
+
+const askTool = (agents: readonly string[]): Required<ModelTool> => ({
+  name: 'ask_agent',
+  description: 'Sends a message to another agent and waits for its answer.',
+  parameters: objectSchema({ agent: text(`Id of the agent, one of: ${agents.join(', ')}`), text: text('The message') }),
+});
 
 export const BUILT_IN_TOOLS: readonly Required<ModelTool>[] = [
   {
@@ -58,11 +64,7 @@ export const BUILT_IN_TOOLS: readonly Required<ModelTool>[] = [
     description: 'Waits before you go on.',
     parameters: objectSchema({ seconds: integer('How long to wait', 1, AGENT_PAUSE_MICROS_MAX / SECOND) }),
   },
-  {
-    name: 'ask_agent',
-    description: 'Sends a message to another agent and waits for its answer.',
-    parameters: objectSchema({ agent: text('Id of the agent'), text: text('The message') }),
-  },
+  askTool([]),
 ];
 
 const BY_NAME = new Map(BUILT_IN_TOOLS.map((tool) => [tool.name, tool]));
@@ -75,10 +77,10 @@ export function checkOwnTools(tools: readonly ModelTool[]): void {
 }
 
 /** The tools that can run without the `lacking` services. Built-in ones have only their names, since the driver knows the rest. */
-export function offeredTools(own: readonly AgentTool[], lacking: readonly Json[]): readonly ModelTool[] {
+export function offeredTools({ tools: own, agents }: Pick<AgentProfile, 'tools' | 'agents'>, lacking: readonly Json[]): readonly ModelTool[] {
   const usable = own.filter(({ name, program }) => !BY_NAME.has(name) && !lacking.includes(program === undefined ? 'tools' : 'sandbox'));
-  const builtIn = BUILT_IN_TOOLS.filter((tool) => !(HTTP_TOOLS.includes(tool) && lacking.includes('http')));
-  return [...usable.map(({ repeatable: _repeatable, program: _program, ...shown }) => shown), ...builtIn.map(({ name }) => ({ name }))];
+  const builtIn = BUILT_IN_TOOLS.filter((tool) => tool.name !== 'ask_agent' && !(HTTP_TOOLS.includes(tool) && lacking.includes('http')));
+  return [...usable.map(({ repeatable: _repeatable, program: _program, ...shown }) => shown), ...builtIn.map(({ name }) => ({ name })), ...(agents === undefined ? [] : [askTool(agents)])];
 }
 
 /** The tool with its description and schema. */

@@ -60,9 +60,32 @@ async function converse(texts, given, options = {}) {
   return { ends, requests, eventLog, heard: heard.map(({ content }) => content) };
 }
 
-test('a long conversation begins with a message of the user', async () => {
-  const { heard } = await converse(Array.from({ length: 18 }, (_, i) => `m${i + 1}`));
-  expect([heard[0], heard.length]).toEqual(['m3', 31]);
+test('the model gets a long conversation whole', async () => {
+  const { heard, ends } = await converse(Array.from({ length: 40 }, (_, i) => `m${i + 1}`));
+  expect([heard[0], heard.length, ends.at(-1).warning]).toEqual(['m1', 79, undefined]);
+});
+
+test.each([
+  ['does not fit', 26, 16_000, 'm2', 'the oldest 2 turns'],
+  ['is no longer stored', 251, 0, 'm2', 'the oldest 2 turns'],
+])('a result says that a part of the conversation %s', async (_, count, length, first, lacking) => {
+  const { heard, ends } = await converse(Array.from({ length: count }, (_, i) => `m${i + 1}`.padEnd(length === 0 ? 0 : length - 200)));
+  expect([heard[0].trim(), ends.at(-2).warning]).toEqual([first, undefined]);
+  expect(ends.at(-1).warning).toEqual({ code: 'conversation-shortened', message: expect.stringContaining(lacking) });
+});
+
+test.each([[[408, 'late']], [[409, 'locked']], ['truncated']])('the model is asked again after %j', async (failure) => {
+  const { ends, requests } = await converse(['a'], { model: inTurn(failure, says('ok')) });
+  expect([ends[0].answer, requests.model.length]).toEqual(['ok', 2]);
+});
+
+test.each([
+  [{}, 600 * SECOND],
+  [{ peerMicros: 40 * SECOND }, 40 * SECOND],
+  [{ peerMicros: 40 * SECOND, modelMicros: 50 * SECOND }, 50 * SECOND],
+])('with the settings %j, a request to the model gets %d microseconds', async (options, micros) => {
+  const { ends } = await converse(['a'], { model: (_, { timeoutMicros }) => says(String(timeoutMicros)) }, options);
+  expect(ends[0].answer).toBe(String(micros));
 });
 
 test('failed messages do not displace the conversation before them', async () => {

@@ -31,6 +31,12 @@ export class ProgressWatch {
     return same === undefined ? undefined : now - same.sinceMicros;
   }
 
+  /** Its next mark counts as new. */
+  forget(name: string): void {
+    this.#seen.delete(name);
+    this.#before.delete(name);
+  }
+
   /** Ends a round. */
   endRound(): void {
     this.#before = this.#seen;

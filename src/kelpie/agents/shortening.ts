@@ -34,17 +34,18 @@ export function kindOf(response: ServiceResponse, { clock }: PeerAccess): 'answe
   return retryAfterMicros(response, clock) > 0 ? 'delay' : 'refusal';
 }
 
-/** One attempt, within `agents.peerMicros`. Errors: `ServiceError`. */
-export async function attempt(access: PeerAccess, { messages, doubt }: ModelRequest, send: Send, isLast: boolean): Promise<Attempt> {
+/** One attempt, within `agents.modelMicros`. Errors: `ServiceError`. */
+export async function attempt(access: PeerAccess, { messages, doubt, omitted = 0 }: ModelRequest, send: Send, isLast: boolean): Promise<Attempt> {
   const { clock, options } = access;
-  const untilMicros = clock.monotonicMicros() + options.peerMicros;
+  const untilMicros = clock.monotonicMicros() + options.modelMicros;
   const leftMicros = (): Micros => Math.max(1, untilMicros - clock.monotonicMicros());
   const whole = fitted(messages, options.conversationBytesMax);
+  const limit = whole === messages ? 'the limits of an agent' : 'agents.conversationBytesMax';
   const answered = (response: ServiceResponse): Attempt => ({
     response,
-    findings: whole === messages ? {} : warningOf(messages, whole, 'the whole conversation exceeds agents.conversationBytesMax'),
+    findings: whole === messages && omitted === 0 ? {} : warningOf(messages, whole, omitted, `the whole conversation exceeds ${limit}`),
   });
-  const first = await send(whole, 0, options.peerMicros);
+  const first = await send(whole, 0, options.modelMicros);
   const isLasting = doubt !== undefined && (doubt.isProved === true || isLast || (first.status !== 429 && first.status < 500));
   let [sent, response, halvings] = [whole, first, 0];
   for (let kind = kindOf(first, access); kind !== 'answer'; kind = kindOf(response, access)) {
@@ -63,15 +64,15 @@ export async function attempt(access: PeerAccess, { messages, doubt }: ModelRequ
   if (kindOf(again, access) === 'answer') return answered(again);
   if (kindOf(again, access) === 'delay' && !isRejected) return { response: again };
   const reason = `status ${first.status}: ${reasonIn(first.body)}`;
-  const warning = warningOf(messages, sent, `the whole conversation failed with ${reason}`);
+  const warning = warningOf(messages, sent, omitted, `the whole conversation failed with ${reason}`);
   const findings: Findings = isRejected ? warning : { ...warning, doubt: { halvings: 0, isProved: true } };
   return { response, findings, shortening: { turns: sent.length, status: first.status, reason } };
 }
 
-function warningOf(all: readonly Turn[], sent: readonly Turn[], reason: string): Findings {
-  const omitted = all.length - sent.length;
+function warningOf(all: readonly Turn[], sent: readonly Turn[], unread: number, reason: string): Findings {
+  const omitted = unread + all.length - sent.length;
   const isCut = sent.some((turn) => !all.includes(turn));
   const lacking = [...(omitted > 0 ? [`the oldest ${omitted} turns`] : []), ...(isCut ? ['the ends of long results'] : [])];
-  const message = `the model did not see ${lacking.join(' and ')}, which are still stored; ${reason}`;
+  const message = `the model did not see ${lacking.join(' and ')}${unread === 0 ? ', which are still stored' : ''}; ${reason}`;
   return { warning: { code: 'conversation-shortened', message } };
 }

@@ -28,11 +28,17 @@ export class StepPerformer {
   readonly #options: AgentOptions;
   readonly #calls: DriverCalls;
   readonly #drain: Drain;
+  /** The steps whose requests to the model are open. */
+  readonly #modelSteps = new Set<string>();
 
   constructor(options: AgentOptions, calls: DriverCalls, drain: Drain) {
     this.#options = options;
     this.#calls = calls;
     this.#drain = drain;
+  }
+
+  awaitsModel(key: string): boolean {
+    return this.#modelSteps.has(key);
   }
 
   /** `past`: the agent no longer has this step. */
@@ -44,10 +50,13 @@ export class StepPerformer {
         const lacks = lackingServices(access, sandboxOf(agent, incarnation));
         try {
           const request = await this.#calls.agent(access, agent, 'context', { incarnation, message, step: number, lacks }, false);
+          this.#modelSteps.add(keyOf(agent, step));
           return await askModel(this.#peers(access, agent, step), request as unknown as ModelRequest);
         } catch (error) {
           if (error instanceof KelpieError && error.code === 'not-found') return 'past';
           throw error;
+        } finally {
+          this.#modelSteps.delete(keyOf(agent, step));
         }
       }
       case 'tool':
@@ -159,4 +168,4 @@ export const sandboxOf = (agent: string, incarnation: string): ActorRef => sandb
 export const stopping = (): KelpieError => new KelpieError('shutting-down', 'this node is shutting down');
 
 /** Name of a step, unique over all agents. It is the key of its journal entry and the beginning of its idempotency key at peers. */
-export const keyOf = (agent: string, { incarnation, message, step }: Step): string => `${agent}/${incarnation}/${message}/${step}`;
+export const keyOf = (agent: string, { incarnation, message, step }: Pick<Step, 'incarnation' | 'message' | 'step'>): string => `${agent}/${incarnation}/${message}/${step}`;

@@ -71,4 +71,10 @@ export type Outcome = Findings &
       }
   );
 
-export type ModelRequest = { readonly messages: readonly Turn[]; readonly tools: readonly ModelTool[]; readonly doubt?: Doubt };
+export type ModelRequest = {
+  readonly messages: readonly Turn[];
+  readonly tools: readonly ModelTool[];
+  readonly doubt?: Doubt;
+  /** The oldest turns, which do not fit or are no longer stored. */
+  readonly omitted?: number;
+};

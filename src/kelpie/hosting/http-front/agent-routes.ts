@@ -14,7 +14,7 @@ interface OneBlock {
   readonly Params: { readonly agent: string; readonly label: string };
 }
 
-const PROFILE = ['name', 'system', 'tools', 'blocks'];
+const PROFILE = ['name', 'system', 'tools', 'agents', 'blocks'];
 const READ_ONLY = ['incarnation', 'version', 'pending'];
 
 export function agentRoutes(app: FastifyInstance, front: FrontAccess): void {
