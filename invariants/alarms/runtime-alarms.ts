@@ -58,12 +58,15 @@ const losses: Row = {
   },
 };
 
-const expiries = alarm('A node lets its lease expire only if it cannot reach the database in time.', (facts) => ({
-  'lease.expire-local': ({ actor }, event) => ({
-    ...ofStore(facts, event, `lets its lease of ${actor} run out`, facts.settings.of(event, 'leaseMicros')),
-    chosen: ['lease/give-up'],
+const expiries = alarm(
+  'A node lets its lease expire only if it cannot reach the database in time, or if its wall clock jumps.',
+  (facts) => ({
+    'lease.expire-local': ({ actor, byWallClock }, event) => ({
+      ...ofStore(facts, event, `lets its lease of ${actor} run out`, facts.settings.of(event, 'leaseMicros')),
+      chosen: byWallClock ? ['lease/give-up', 'wall-clock'] : ['lease/give-up'],
+    }),
   }),
-}));
+);
 
 const storeFailures = alarm(
   'A transaction fails or stays without a result only if the database or the way to it is in trouble, or others conflict with it.',

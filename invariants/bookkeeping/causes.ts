@@ -11,6 +11,8 @@ export type Cause =
   | 'fault'
   | 'slowing-fault'
   | 'late-timers'
+  // A fault that moves a wall clock.
+  | 'wall-clock'
   // Any buggify point; one that may cost time; a certain one.
   | 'buggify'
   | 'buggify-delay'
@@ -65,12 +67,14 @@ const LATE_TIMERS_MICROS: Readonly<Record<string, Micros>> = {
 };
 const HARMLESS_FAULT =
   /^(?:clock\/(?:skew|jump-|strobe|freeze|slew|leap-)|schedule\/(?:reverse|starve|burst)|service\/|cluster\/(?:agent-busy|agent-not-found|loop-panic))/;
+const WALL_CLOCK_FAULT = /^clock\/(?:skew|jump-|strobe|freeze|slew|leap-|drift)/;
 const HARMLESS_POINT = /^(?:kv\/short-page|wal\/)/;
 
 export function causesOfFault(fault: string): Aftermaths {
   const [, troubles = ALL] = TROUBLES_OF_FAULTS.find(([pattern]) => pattern.test(fault)) ?? [];
   const causes = new Map<Cause, Micros>(troubles.map((trouble) => [trouble, AFTERMATH_MICROS])).set('fault', 0);
   if (!HARMLESS_FAULT.test(fault)) causes.set('slowing-fault', 0);
+  if (WALL_CLOCK_FAULT.test(fault)) causes.set('wall-clock', 0);
   const lateMicros = LATE_TIMERS_MICROS[fault];
   return lateMicros === undefined ? causes : causes.set('late-timers', lateMicros);
 }

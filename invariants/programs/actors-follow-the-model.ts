@@ -211,6 +211,9 @@ class ModelChecker implements Checker {
         if (token >= (this.#numbered.get(number)?.token ?? 0)) this.#numbered.set(number, commit);
         return undefined;
       }
+      case 'reminder.set':
+        if (body.isDeferred && activation.run?.begin.entry.is === 'onActivate') activation.run.dueReminders.add(body.name);
+        return undefined;
       case 'rollback':
         activation.fate = 'undone';
         return undefined;
@@ -464,7 +467,7 @@ export const actorsFollowTheModel: Invariant<AnyBody> = {
     ...(['activate.load', 'activate.done', 'activate.cycle', 'activate.fail', 'activate.drop'] as const),
     ...(['deactivate.yield', 'deactivate.done'] as const),
     ...(['invoke.start', 'invoke.end', 'invoke.suspected', 'call.mismatch', 'commit.start', 'commit.done', 'rollback'] as const),
-    ...(['reminder.write', 'reminder.find', 'reminder.fire', 'reminder.fail', 'reminder.clock'] as const),
+    ...(['reminder.set', 'reminder.write', 'reminder.find', 'reminder.fire', 'reminder.fail', 'reminder.clock'] as const),
     ...TRUTH_TYPES,
   ],
   start: (knobs = {}, messageMicros) => new ModelChecker(knobs, messageMicros),

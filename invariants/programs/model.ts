@@ -3,11 +3,12 @@
  * runtime, so that it cannot share its mistakes. The limits are those of docs/reference/kelpie-runtime.md.
  */
 import type { Micros } from '../../src/core/ports.js';
+import { isDate } from '../../src/core/dates.js';
 import { isObject } from '../../src/core/values.js';
 import { limits } from '../../src/kelpie/tuning.js';
 import { isHeld, resolved } from './flow.js';
 import { type Action, type Call, type Program, type Source, typeOf } from './program.js';
-import { asJson, build, codeIn, shown, SKIPPED, STARTED, thrown } from './values.js';
+import { asJson, asStored, build, codeIn, observed, shown, SKIPPED, STARTED, thrown } from './values.js';
 
 /** Of a client's call that names none. */
 export const DEADLINE_MICROS: Micros = limits.INVOCATION_MICROS_MAX;
@@ -38,6 +39,8 @@ export interface ModelReminder {
   readonly error: string | null;
   /** The last due time that has taken effect, and a time that had passed by then. */
   readonly fired?: { readonly dueMicros: Micros; readonly passedMicros: Micros };
+  /** What `onActivate` has set while it was due. That takes its place once it has fired. */
+  readonly next?: ModelReminder;
 }
 
 /** All that outlives a run. */
@@ -62,10 +65,13 @@ export const initialState = (version: number): State => migrated({ items: [] }, 
 
 /** The state that code of this version finds. */
 export const stateOf = ({ state, version: stored }: ActorData, version: number): State =>
-  state === undefined ? initialState(version) : migrated(asJson(state) as State, stored, version);
+  state === undefined ? initialState(version) : migrated(asStored(state) as State, stored, version);
 
 /** The output of the `stateSchema` of `checked`. */
 export const checkedState = ({ items, count = 0, note }: State): State => ({ items, count, note });
+
+/** A schema deletes no field. */
+export const afterSchema = (state: State): State => ({ ...state, count: state.count ?? 0 });
 
 /** A reminder as `list` shows it, without its due time. */
 export const listed = (name: string, { payload, everyMicros, failures, error }: Omit<ModelReminder, 'origin'>): unknown => ({
@@ -94,6 +100,8 @@ export interface Execution {
   readonly repeats?: number;
   /** Of the reminder that it serves. */
   readonly failures?: number;
+  /** The reminders that were due when `onActivate` set them. */
+  readonly dueReminders?: ReadonlySet<string>;
   /** A record was damaged while it ran, so its uses of `kv` and `reminders` may fail with `corrupted`. */
   readonly mayMeetDamage?: boolean;
   /** What the run has reported for each step. The model takes from it only the outcomes of calls and records, the time and random values. */
@@ -157,6 +165,19 @@ function transferred(value: unknown, bytesMax: number): unknown {
   return utf8(text).length > bytesMax ? reject('too-large') : JSON.parse(text);
 }
 
+function isStorable(value: unknown): boolean {
+  if (!isObject(value) || isDate(value)) return true;
+  const hasHole = Array.isArray(value) && value.includes(undefined);
+  return !hasHole && !('toJSON' in value) && Object.values(value).every(isStorable);
+}
+
+/** The copy that a later read gets. */
+function kept(value: unknown, bytesMax: number): unknown {
+  if (!isStorable(value)) reject('invalid-argument');
+  transferred(value, bytesMax);
+  return asStored(value);
+}
+
 function keyOf(key: unknown): string {
   if (typeof key !== 'string' || key === '' || /\p{Surrogate}/u.test(key)) reject('invalid-argument');
   return utf8(key).length > limits.KV_KEY_BYTES_MAX ? reject('too-large') : key;
@@ -187,6 +208,7 @@ const orderOf = (state: State): string =>
     .join();
 
 const USES_STORE = /^(?:kv\.|reminders\.|flood$)/;
+const WRITES = /^(?:kv\.(?:set|delete)|reminders\.(?:set|cancel)|flood)$/;
 
 /** The data of an actor while one run changes it. */
 class Draft {
@@ -194,6 +216,7 @@ class Draft {
   readonly kv: Map<string, unknown>;
   readonly reminders: Map<string, ModelReminder>;
   readonly #execution: Execution;
+  readonly #before: ActorData;
   #usesState = false;
 
   constructor(before: ActorData, execution: Execution) {
@@ -201,6 +224,7 @@ class Draft {
     this.kv = new Map(before.kv);
     this.reminders = new Map(before.reminders);
     this.#execution = execution;
+    this.#before = before;
   }
 
   /** Returns the value of the step. */
@@ -226,7 +250,7 @@ class Draft {
       case 'kv.has':
         return this.kv.has(keyOf(build(step.key)));
       case 'kv.set':
-        return void this.kv.set(keyOf(build(step.key)), transferred(build(step.value), limits.MESSAGE_BYTES_MAX));
+        return void this.kv.set(keyOf(build(step.key)), kept(build(step.value), limits.MESSAGE_BYTES_MAX));
       case 'kv.delete':
         return void this.kv.delete(keyOf(build(step.key)));
       case 'kv.clear':
@@ -294,23 +318,27 @@ class Draft {
   }
 
   #setReminder({ name, afterMicros, everyMicros, steps, value }: Extract<Action, { readonly do: 'reminders.set' }>, index: number): void {
-    const { actor, run } = this.#execution;
+    const { actor, run, dueReminders } = this.#execution;
     reminderNameOf(name);
     if (typeOf(actor) === 'bare') reject('invalid-argument');
     checkRange(afterMicros, 0, limits.REMINDER_MICROS_MAX);
     if (everyMicros !== undefined) checkRange(everyMicros, limits.REMINDER_PERIOD_MICROS_MIN, limits.REMINDER_MICROS_MAX);
-    const payload = transferred({ steps, value: build(value) }, limits.REMINDER_PAYLOAD_BYTES_MAX) as ModelReminder['payload'];
+    const payload = kept({ steps, value: build(value) }, limits.REMINDER_PAYLOAD_BYTES_MAX) as ModelReminder['payload'];
     if (!this.reminders.has(name) && this.reminders.size >= limits.REMINDERS_PER_ACTOR_MAX) reject('too-large');
-    this.reminders.set(name, { origin: `${run}.${index}`, payload, everyMicros: everyMicros ?? null, failures: 0, error: null });
+    const next = { origin: `${run}.${index}`, payload, everyMicros: everyMicros ?? null, failures: 0, error: null };
+    const due = dueReminders?.has(name) === true ? this.#before.reminders.get(name) : undefined;
+    this.reminders.set(name, due === undefined ? next : { ...due, next });
   }
 
   /** What commits when the run returns this value, or the codes of what cannot be stored or sent. */
   conclude(before: ActorData, result: unknown): Omit<Expectation, 'seen'> {
     const { actor, run, version, hasResult } = this.#execution;
-    const { state } = this;
-    const breaksSchema = typeOf(actor) === 'checked' && state?.count !== undefined && typeof state.count !== 'number';
+    const written = this.state;
+    const isChecked = typeOf(actor) === 'checked' && this.#usesState && written !== undefined;
+    const breaksSchema = isChecked && (written.extra !== undefined || (written.count !== undefined && typeof written.count !== 'number'));
+    const state = isChecked && !breaksSchema ? afterSchema(written) : written;
     const errors = [
-      rejectionOf(() => transferred(state, limits.STATE_BYTES_MAX)),
+      rejectionOf(() => kept(written, limits.STATE_BYTES_MAX)),
       breaksSchema ? 'actor-error' : undefined,
       hasResult ? rejectionOf(() => transferred(result, limits.MESSAGE_BYTES_MAX)) : undefined,
     ].filter((code) => code !== undefined);
@@ -319,9 +347,10 @@ class Draft {
     // Any use stores an initial or migrated state even if it changes nothing, because other code may derive another one.
     const isDerived = before.state === undefined || before.version !== version;
     const mustStore = isDerived && this.#usesState && this.#execution.storesOnlyChanges !== true;
-    const isUnchanged = state !== undefined && !mustStore && shown(state) === shown(found) && orderOf(state) === orderOf(found);
-    const stored = isUnchanged ? before : { state: state && (asJson(state) as State), version };
-    const reminders = new Map([...this.reminders].filter(([, { origin }]) => state !== undefined || origin.startsWith(`${run}.`)));
+    const isUnchanged = state !== undefined && !mustStore && observed(state) === observed(found) && orderOf(state) === orderOf(found);
+    const stored = isUnchanged ? before : { state: state && (asStored(state) as State), version };
+    const latest = [...this.reminders].map(([name, reminder]) => [name, reminder.next ?? reminder] as const);
+    const reminders = state === undefined ? new Map(latest.filter(([, { origin }]) => origin.startsWith(`${run}.`))) : this.reminders;
     const after = { state: stored.state, version: stored.version, kv: this.kv, reminders };
     return { success: { result: shown(result ?? null), after }, errors };
   }
@@ -331,8 +360,8 @@ class Draft {
 export function execute(before: ActorData, execution: Execution): Expectation {
   const draft = new Draft(before, execution);
   const seen: string[] = [];
-  /** A change of a reminder that is not awaited fails its run only if it is still under way at the end. */
-  const possibleErrors: string[] = [];
+  /** A run with a rejected write commits nothing, whether or not its code awaits or catches that. */
+  const rejectedWrites: string[] = [];
   /** A read that is awaited later sees the writes that were made before it was called. */
   const readAtEnd: unknown[] = [];
   let result: unknown = [execution.run, null];
@@ -348,34 +377,34 @@ export function execute(before: ActorData, execution: Execution): Expectation {
     if ((step.do === 'call' || isHeld(step)) && execution.seen[index] === undefined) return { seen, errors: [] };
     let value: unknown;
     const code = step.do === 'call' && step.awaits !== undefined ? undefined : rejectionOf(() => (value = draft.apply(step, index)));
+    if (code !== undefined && WRITES.test(step.do)) rejectedWrites.push(code);
     if (step.awaits !== undefined) {
       seen.push(STARTED);
       if (step.awaits === 'at-end' && step.do.startsWith('kv.')) readAtEnd.push(value);
-      if (code !== undefined && step.do.startsWith('reminders.')) possibleErrors.push(code);
       continue;
     }
-    const observed = code === undefined ? (isHeld(step) ? draft.held(step, index) : shown(value)) : thrown(code);
-    seen.push(observed);
-    if (isHeld(step)) held.push(observed);
+    const outcome = code === undefined ? (isHeld(step) ? draft.held(step, index) : observed(value)) : thrown(code);
+    seen.push(outcome);
+    if (isHeld(step)) held.push(outcome);
     if (code !== undefined && step.catches !== true) return { seen, errors: [ERROR_CODES.includes(code) ? code : 'actor-error'] };
     result = step.do === 'return' ? value : [execution.run, value];
     if (step.do === 'return') break;
   }
   const concluded = draft.conclude(before, readAtEnd.length === 0 ? result : [result, ...readAtEnd]);
-  return { ...concluded, seen, errors: [...concluded.errors, ...possibleErrors] };
+  return rejectedWrites.length === 0 ? { ...concluded, seen } : { seen, errors: [...concluded.errors, ...rejectedWrites] };
 }
 
 /** Whether a run must commit to get from one to the other. */
 export function differs(before: ActorData, after: ActorData): boolean {
   const isSame = <T>(a: ReadonlyMap<string, T>, b: ReadonlyMap<string, T>, equal: (x: T, y: T | undefined) => boolean): boolean =>
     a.size === b.size && [...a].every(([key, value]) => equal(value, b.get(key)));
-  const sameValue = (x: unknown, y: unknown): boolean => x === y || shown(x) === shown(y);
+  const sameValue = (x: unknown, y: unknown): boolean => x === y || observed(x) === observed(y);
   return before.state !== after.state || !isSame(before.kv, after.kv, sameValue) || !isSame(before.reminders, after.reminders, Object.is);
 }
 
 /** Whether a run has done more than to store an initial or migrated state, which leaves it a read. */
 export function hasWritten(before: ActorData, after: ActorData, version: number): boolean {
-  return differs(before, { ...after, state: before.state }) || shown(stateOf(before, version)) !== shown(stateOf(after, version));
+  return differs(before, { ...after, state: before.state }) || observed(stateOf(before, version)) !== observed(stateOf(after, version));
 }
 
 /** What the actor gets as the argument of a call. */

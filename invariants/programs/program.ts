@@ -9,7 +9,7 @@ export type Value =
   | TraceValue
   /** A string of this many characters, which repeats `of`. */
   | { readonly $long: number; readonly of: string }
-  | { readonly $js: 'undefined' | 'toJSON' | 'map' | 'nan' };
+  | { readonly $js: 'undefined' | 'toJSON' | 'date' | 'map' | 'nan' };
 
 export type Program = readonly Step[];
 
@@ -48,7 +48,7 @@ export type Action =
   | { readonly do: 'state.rewrite'; readonly what: 'state' | 'field' }
   /** Adds to `state.items`: through `ctx.state`, in a new state, or through a reference that it took earlier. */
   | { readonly do: 'state.append'; readonly value: Value; readonly how: 'in-place' | 'replace' | 'reference' }
-  /** The schema of `checked` wants a number in `count`, takes any `note`, and strips `extra`. */
+  /** The schema of `checked` wants a number in `count`, takes any `note`, and lacks `extra`. */
   | { readonly do: 'state.assign'; readonly field: 'count' | 'note' | 'extra'; readonly value: Value }
   | { readonly do: 'kv.get' | 'kv.has' | 'kv.delete'; readonly key: Value }
   | { readonly do: 'kv.set'; readonly key: Value; readonly value: Value }

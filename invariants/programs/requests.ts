@@ -1,6 +1,7 @@
 /**
  * The rules of docs/reference/kelpie-actors.md about calls: a request takes effect at most once, its caller gets what the actor has returned or
- * thrown, and a certain error means no effect. A request is all calls with one id to one actor.
+ * thrown, and a certain error means no effect. A request is all equal calls with one id to one actor. Another call with
+ * that id is rejected, or takes effect in its place.
  */
 import { violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 import type { Micros } from '../../src/core/ports.js';
@@ -30,6 +31,8 @@ export interface Caller {
 interface Request {
   readonly name: string;
   readonly firstSentMicros: Micros;
+  /** All requests with its id, by their operation and argument. */
+  readonly namesakes: ReadonlyMap<string, Request>;
   /** The responses that its runs allow, each with the event that has decided it. */
   readonly allowed: Map<string, number>;
   /** The errors that its runs have got from their own calls. Callers need not retry a stored one. */
@@ -66,7 +69,7 @@ export interface Send {
 export class Requests {
   readonly #callDepth: number;
   readonly #hadDamageSince: (micros: Micros) => boolean;
-  readonly #requests = new Map<string, Request>();
+  readonly #requests = new Map<string, Map<string, Request>>();
   readonly #sends = new Map<string, Send>();
   /** By the name that their argument carries. */
   readonly #copies = new Map<string, Send[]>();
@@ -97,10 +100,11 @@ export class Requests {
       caller.calls += 1;
       name = `call ${caller.calls} of ${caller.serves}, to ${actor}`;
     }
+    const namesakes = getOrInsert(this.#requests, name, () => new Map<string, Request>());
     const request = getOrInsert(
-      this.#requests,
-      name,
-      (): Request => ({ name, firstSentMicros: event.at, allowed: new Map(), passedOn: new Set() }),
+      namesakes,
+      caller === undefined ? `${call.operation} ${shown(argumentOf(call, carried) ?? null)}` : '',
+      (): Request => ({ name, namesakes, firstSentMicros: event.at, allowed: new Map(), passedOn: new Set() }),
     );
     const response = rejection === undefined ? responseWithoutProgram(call) : undefined;
     if (response !== undefined) request.allowed.set(response, event.index);
@@ -119,8 +123,9 @@ export class Requests {
   /** A run for this call, or for an earlier copy of it, has committed a change. */
   tookEffect(event: TraceEvent, send: Send, result: string): ViolationDetails | undefined {
     const { request } = send;
-    if (request.effect !== undefined) {
-      return violationAt(event, `${request.name} takes effect at most once`, 'it commits a second time', undefined, [request.effect.event]);
+    const earlier = [...request.namesakes.values()].find(({ effect }) => effect !== undefined)?.effect;
+    if (earlier !== undefined) {
+      return violationAt(event, `${request.name} takes effect at most once`, 'it commits a second time', undefined, [earlier.event]);
     }
     request.effect = { result, event: event.index, copies: copiesUpTo(send) };
     return brokenCertainty(event, request) ?? otherResult(event, request, result, request.received);
@@ -148,6 +153,7 @@ export class Requests {
     // A repeat may get the error of an earlier copy.
     const isDamaged = code === CORRUPTED && this.#hadDamageSince(request.firstSentMicros);
     const isAllowed = isDamaged || request.allowed.has(seen) || this.#sharedErrors.get(body.actor)?.has(seen) === true;
+    if (code === MISMATCH && request.namesakes.size > 1) return undefined;
     if (code === MISMATCH && !body.unsure) return violation(`fails with ${MISMATCH} only as indeterminate`);
     if (!isAllowed && code !== undefined && act?.attempt.rejects(act, code) === true) return undefined;
     if (!isAllowed && (code === undefined || !isRetriable(code))) {
@@ -157,7 +163,7 @@ export class Requests {
       if (isRetriable(code) && event.at < send.retriesUntil && !request.passedOn.has(code))
         return violation('is retried until its deadline');
       // Code compensates for a certain rejection, so with `strictCalls` that also speaks for the copies of earlier runs.
-      const certain = body.unsure ? [] : isRetriable(code) ? [send] : copiesUpTo(send);
+      const certain = body.unsure ? [] : isRetriable(code) || send.caller === undefined ? [send] : copiesUpTo(send);
       for (const copy of certain) copy.certainError ??= { seen, event: event.index };
       return brokenCertainty(event, request);
     }

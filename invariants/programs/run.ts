@@ -5,8 +5,8 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { unrolled } from './flow.js';
 import {
   type ActorData,
+  afterSchema,
   argumentOf,
-  checkedState,
   execute,
   type Expectation,
   listed,
@@ -56,6 +56,8 @@ export class Run implements Caller {
   /** Present if its actor has `strictCalls`. */
   attempt: Attempt | undefined;
   calls = 0;
+  /** The reminders that were due when it set them, if it is `onActivate`. */
+  readonly dueReminders = new Set<string>();
   /** The code has returned or thrown. */
   hasEnded = false;
   /** A record was damaged before one of its steps ended. */
@@ -102,9 +104,9 @@ export class Run implements Caller {
     const { actor, run, version, entry, isStrict = false, repeats = 0 } = this.begin;
     const before = entry.is === 'onReminder' ? this.#afterFiring(entry) : this.start.before;
     const found = stateOf(before, version);
-    const state = entry.is === 'onActivate' && typeOf(actor) === 'checked' ? checkedState(found) : found;
+    const state = entry.is === 'onActivate' && typeOf(actor) === 'checked' ? afterSchema(found) : found;
     const seen = this.#steps.map(({ body }) => body.seen);
-    const kind = { hasResult: entry.is === 'call', storesOnlyChanges: entry.is === 'onDeactivate', mayMeetDamage: this.mayMeetDamage };
+    const kind = { hasResult: entry.is === 'call', storesOnlyChanges: entry.is === 'onDeactivate', mayMeetDamage: this.mayMeetDamage, dueReminders: this.dueReminders };
     const failures = entry.is === 'onReminder' ? (this.#reminder(entry)?.failures ?? 0) : 0;
     const expectation = execute(before, { actor, run, version, steps: this.program, state, seen, isStrict, repeats, failures, ...kind });
     const at = this.#steps.findIndex(({ body }, index) => body.seen !== expectation.seen[index]);
@@ -166,7 +168,8 @@ export class Run implements Caller {
     const { name, dueMicros } = firing;
     const reminder = this.#reminder(firing);
     const reminders = new Map(before.reminders);
-    if (reminder === undefined || reminder.everyMicros === null) reminders.delete(name);
+    if (reminder?.next !== undefined) reminders.set(name, reminder.next);
+    else if (reminder === undefined || reminder.everyMicros === null) reminders.delete(name);
     else reminders.set(name, { ...reminder, failures: 0, error: null, fired: { dueMicros, passedMicros: dueMicros + lateMicros } });
     return { ...before, reminders };
   }

@@ -1,4 +1,5 @@
 /** The values of actor programs, and the text by which events report and compare them. */
+import { dateOf, isDate } from '../../src/core/dates.js';
 import { canonical, RollingHash } from '../../src/core/trace.js';
 import { isObject } from '../../src/core/values.js';
 import type { Value } from './program.js';
@@ -8,7 +9,7 @@ const SHOWN_LENGTH_MAX = 240;
 
 const SPECIAL: Readonly<Record<string, () => unknown>> = {
   undefined: () => undefined,
-  // As a `Date` has, which pure code cannot make.
+  date: () => dateOf(0),
   toJSON: () => ({ toJSON: () => 'as JSON' }),
   map: () => new Map([[1, 2]]),
   nan: () => Number.NaN,
@@ -23,6 +24,23 @@ export function build(value: Value): unknown {
 
 /** The value after a round trip through JSON. */
 export const asJson = (value: unknown): unknown => JSON.parse(JSON.stringify(value ?? null));
+
+/** The value as the store gives it back. */
+export function asStored(value: unknown): unknown {
+  if (isDate(value)) return dateOf(value.getTime());
+  if (!isObject(value)) return value ?? null;
+  if (Array.isArray(value)) return value.map(asStored);
+  return Object.fromEntries(Object.entries(value).flatMap(([name, item]) => (item === undefined ? [] : [[name, asStored(item)]])));
+}
+
+const datesIn = (value: unknown): number =>
+  isDate(value) ? 1 : isObject(value) ? Object.values(value).reduce((sum: number, item) => sum + datesIn(item), 0) : 0;
+
+/** What a step observes. Unlike `shown`, it tells a date from its string. */
+export function observed(value: unknown): string {
+  const dates = datesIn(value);
+  return dates === 0 ? shown(value) : `${shown(value)} with ${dates} dates`;
+}
 
 /** Equal for values with the same JSON, in any order of fields. */
 export function shown(value: unknown): string {

@@ -15,7 +15,6 @@ export const generatedActors: Scenario<KelpieParts> = programScenario({
     'invocation tried again': commitGoals['invocation tried again'],
     'code that hangs given up': seen('invoke.overrun'),
     'activation failed in its hook': seen('activate.fail', ({ code }) => code === 'actor-error'),
-    'field stripped by a schema': seen('state.stripped', ({ isLost }) => isLost),
     'reminder failed twice': seen('reminder.fail', ({ failures }) => failures > 1),
   },
 });

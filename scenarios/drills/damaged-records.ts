@@ -86,7 +86,7 @@ const values: Step = async (rig) => {
     )
     .map((one, nth) => ({ ...one, actor: cell(`a${nth}`) }));
   const useAll = (): Promise<readonly Json[]> =>
-    Promise.all(cases.map(({ actor, code }) => rig.call(actor, code, code === fill ? { requestId: 'fill' } : {})));
+    Promise.all(cases.map(({ actor, code, argument }) => rig.call(actor, code, code === fill ? { argument, requestId: 'fill' } : {})));
   await Promise.all(cases.map(({ actor, argument }) => rig.call(actor, fill, { argument, requestId: 'fill' })));
   await rig.deactivate('n1');
   const repairs = await Promise.all(cases.map(({ actor, keyOf, how }) => damage(rig, keyOf(new ActorKeys(actor.key)), how)));

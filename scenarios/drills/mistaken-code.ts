@@ -33,27 +33,9 @@ const schemas: Step = async (rig) => {
   await rig.start(['n1'], { actors: () => [Profile] });
   const call = (name: string, argument: Json = null): ReturnType<KelpieClient['invoke']> =>
     rig.client.invoke(actorRef('profile', 'a'), name, argument);
-  const stripped = (): Json => rig.events('state.stripped').map(({ body }) => [body.field, body.isLost]);
-  rig.expect(
-    'a state that fits, and what is stripped of it',
-    [outcomeOf(await call('set', { address: { city: 'a' } })), stripped()],
-    [null, []],
-  );
+  rig.expect('a state that fits', outcomeOf(await call('set', { address: { city: 'a' } })), null);
   rig.expect('a state that does not fit', outcomeOf(await call('set', { address: 1 })), 'error actor-error');
-  for (const city of ['b', 'c']) await call('set', { address: { city, street: 'x' } });
   await rig.deactivate('n1');
-  const expected = [
-    { address: { city: 'c' } },
-    [
-      ['address.street', false],
-      ['address.street', true],
-    ],
-  ];
-  rig.expect(
-    'a state with an unknown field after its next activation, and the warnings',
-    [outcomeOf(await call('get')), stripped()],
-    expected,
-  );
   rig.expect('the reported errors of onEnd', rig.events('activate.end-fail').length, 1);
   for (const [wrong, unlisted] of [
     [5, 0],
@@ -80,26 +62,13 @@ const misuse: Step = async (rig) => {
     { operations: { toJSON: read } },
     { stateSchema: {} },
     { stateSchema: null },
+    { version: 'x' },
+    { strictCalls: 'yes' },
+    ...['onActivate', 'onDeactivate', 'onEnd', 'onReminder'].map((hook) => ({ [hook]: 1 })),
   ];
-  const ignored = defineActor({
-    ...valid,
-    version: 'x',
-    strictCalls: 'yes',
-    onActivate: 1,
-    onDeactivate: 1,
-    onEnd: 1,
-    onReminder: 1,
-  } as never);
   const proxy = actorCalls(() => Promise.resolve(1))(Profile, 'a');
   const names = ['get', 'missing', 'then', Symbol.iterator].map((name) => typeof Reflect.get(proxy, name));
-  rig.expect(
-    'the fields of a definition that are unusable, and the methods of a proxy',
-    [Object.keys(ignored).toSorted(), names],
-    [
-      ['create', 'namespace', 'operations'],
-      ['function', 'undefined', 'undefined', 'undefined'],
-    ],
-  );
+  rig.expect('the methods of a proxy', names, ['function', 'undefined', 'undefined', 'undefined']);
   const noDurations = [0, 0.5, OUTCOME_KEPT_MICROS + 1];
   const mistakes: readonly (() => unknown)[] = [
     ...[null, ...wrongFields.map((fields) => ({ ...valid, ...fields }))].map((options) => () => defineActor(options as never)),
@@ -162,12 +131,14 @@ const states: Step = breaking({ 'rollback-correctness': 'a rollback returns to a
 /** A real node survives an unhandled rejection only if `ctx` has made it. */
 const errors: Step = async (rig) => {
   await rig.start(['n1']);
+  let traced: Json = null;
   const receivers: Code = async (ctx) => {
     const failures = [ctx.kv.set('k', 1n as never), rig.codes.call(ctx, ACTOR, read), Promise.reject(new Error('its own'))];
     const thrown = await Promise.all(failures.map((failure) => failure.catch((error: unknown) => error)));
-    return [...thrown, 'text'].map((error) => receiverOf(error) ?? null);
+    traced = [...thrown, 'text'].map((error) => receiverOf(error) ?? null);
   };
-  rig.expect('the actors that errors are traced to', await rig.call(ACTOR, receivers), [ACTOR.key, ACTOR.key, null, null]);
+  const outcome = await rig.call(ACTOR, receivers);
+  rig.expect('the actors that errors are traced to', [outcome, traced], [INVALID, [ACTOR.key, ACTOR.key, null, null]]);
 };
 
 const overrun: Step = async (rig) => {

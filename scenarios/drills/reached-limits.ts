@@ -48,13 +48,18 @@ const keys: Step = async (rig) => {
     );
     rig.expect(`a commit of the most ${what}`, await run(besides(room - taken, more), id), null);
   }
-  const atLimit: Code = async (ctx, place) => {
-    await write(transactionKeys)(ctx, place);
-    const outcomes = [await settled(() => ctx.kv.set('k0', 2)), await settled(() => ctx.kv.set('more', 2))];
-    await ctx.kv.clear();
-    return outcomes;
-  };
-  rig.expect('a write of a buffered key and of a new one, at the limit', await run(atLimit), [null, TOO_LARGE]);
+  const atLimit =
+    (key: string): Code =>
+    async (ctx, place) => {
+      await write(transactionKeys)(ctx, place);
+      await ctx.kv.set(key, 2);
+      await ctx.kv.clear();
+    };
+  rig.expect(
+    'a write of a buffered key and of a new one, at the limit',
+    [await run(atLimit('k0')), await run(atLimit('more'))],
+    [null, TOO_LARGE],
+  );
 
   const list = (limit?: number): Promise<Json> => run(async (ctx) => (await ctx.kv.list('', limit === undefined ? {} : { limit })).length);
   await run(write(room));

@@ -90,6 +90,7 @@ export const correctParts: KelpieParts = {
   rollback,
   storesDerived,
   logThrown: () => undefined,
+  withoutCredentials: (text) => text,
   awaitStoppedCode: (ended) => ended,
   fence: readFence,
   commit: commitWrites,

@@ -106,7 +106,6 @@ export const usualCoverage: UsualCoverage = {
     'commit with an unknown result': 29,
     'expired outcomes deleted': 2,
     'failover brought to its end': 28,
-    'field stripped by a schema': 11,
     'forward that was not answered': 80,
     'forward to a node that was not the owner': 26,
     'generated actors met aimed strikes': 69,

@@ -7,6 +7,7 @@ import type { ProgramOperation } from './operations.js';
 const SPECIAL: Readonly<Record<string, string>> = {
   undefined: 'undefined',
   toJSON: "{ toJSON: () => 'as JSON' }",
+  date: 'new Date(0)',
   map: 'new Map([[1, 2]])',
   nan: 'NaN',
 };

@@ -3,7 +3,7 @@ import { firstIdOf, isHeld, resolved, unrolled } from '../../../invariants/progr
 import { CORRUPTED, initialState, listed, type ModelReminder, type State } from '../../../invariants/programs/model.js';
 import type { Action, Program, Step } from '../../../invariants/programs/program.js';
 import type { Entry } from '../../../invariants/programs/program-events.js';
-import { asJson, build, digestOf, shown, SKIPPED, STARTED, thrown } from '../../../invariants/programs/values.js';
+import { asJson, build, digestOf, observed, shown, SKIPPED, STARTED, thrown } from '../../../invariants/programs/values.js';
 import type { Micros, Platform } from '../../../src/core/ports.js';
 import { SECOND } from '../../../src/core/time.js';
 import type { Reminder } from '../../../src/kelpie/actor/actor.js';
@@ -150,7 +150,7 @@ export class ProgramRun {
   async #awaitStep(step: Step): Promise<unknown> {
     try {
       const value = await this.#perform(step);
-      this.#reportStep(step, shown(value));
+      this.#reportStep(step, observed(value));
       if (step.scribbles !== true || value === undefined || step.do === 'state.read' || step.do === 'return') return value;
       const copy = asJson(value);
       scribble(value);

@@ -24,7 +24,7 @@ const node: Schema = { ...text, pattern: String.raw`^n\d+$` };
 const value: Schema = {
   dependentSchemas: {
     $long: object({ $long: { ...micros, maximum: STATE_BYTES_MAX }, of: { ...text, minLength: 1 } }),
-    $js: object({ $js: oneOf('undefined', 'toJSON', 'map', 'nan') }),
+    $js: object({ $js: oneOf('undefined', 'toJSON', 'date', 'map', 'nan') }),
   },
 };
 /** `wrongIn` checks its items, since only `do` says which schema applies. */

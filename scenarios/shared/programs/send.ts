@@ -2,7 +2,7 @@
 import { argumentOf } from '../../../invariants/programs/model.js';
 import type { Call } from '../../../invariants/programs/program.js';
 import type { ProgramEventBody } from '../../../invariants/programs/program-events.js';
-import { asJson, shown, thrown } from '../../../invariants/programs/values.js';
+import { asJson, digestOf, shown, thrown } from '../../../invariants/programs/values.js';
 import type { Tracer } from '../../../src/core/ports.js';
 import { isObject } from '../../../src/core/values.js';
 import type { Calls } from '../../../src/kelpie/calls/calls.js';
@@ -34,10 +34,12 @@ export interface Sender {
 }
 
 /** Resolves with the result, or rejects with the call's error. With `scribbles`, it changes its argument and the result that it got. */
-export async function sendCall({ api, tracer, send, by, name }: Sender, given: Call & { readonly scribbles?: true }): Promise<unknown> {
+export async function sendCall({ api, tracer, send, by, name: own }: Sender, given: Call & { readonly scribbles?: true }): Promise<unknown> {
   const { actor, operation, steps, argument, typed, deadlineMicros, requestId, scribbles } = given;
   const options = { ...(deadlineMicros === undefined ? {} : { deadlineMicros }), ...(requestId === undefined ? {} : { requestId }) };
   const call: Call = { actor, operation, steps, argument, ...(typed === undefined ? {} : { typed }), ...options };
+  // Equal calls with one id must have equal arguments. One without time is never sent.
+  const name = requestId === undefined ? own : digestOf([requestId, actor, operation, steps, argument, deadlineMicros === 0]);
   const target = parseActorKey(actor);
   const payload = argumentOf(call, name ?? send) as Json;
   report(tracer, { type: 'program.send', actor, send, by, call, ...(name === undefined ? {} : { name }) });

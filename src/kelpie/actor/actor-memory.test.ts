@@ -43,6 +43,7 @@ test('a change inside an instance of a class in the initial state is noticed and
     balance = 100;
   }
   const memory = new ActorMemory(undefined, () => ({ account: new Account() }));
+  memory.hasSchema = true;
   (memory.state as { account: Account }).account.balance -= 30;
   expect(memory.difference(memory.changed('a', 'compared'))).toBe('rewritten');
   memory.restore();

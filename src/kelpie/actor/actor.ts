@@ -55,7 +55,7 @@ export interface ActorContext<State> {
    * every attempt.
    */
   readonly request: RequestId | null;
-  /** Plain JSON. It may be changed in place or replaced; `undefined` deletes it. */
+  /** Plain JSON, and dates. It may be changed in place or replaced; `undefined` deletes it. */
   state: State;
   readonly kv: ActorKv;
   readonly reminders: ActorReminders;
@@ -104,7 +104,8 @@ export interface ListOptions {
 
 /**
  * The actor's own key-value space, ordered by the UTF-8 bytes of the keys. Writes are buffered until the invocation commits, and its later
- * reads see them. Errors: `too-large`, `invalid-argument`, `corrupted`, `transaction-conflict`, `store-unavailable`.
+ * reads see them. After a rejected write, the invocation fails and commits nothing. Errors: `too-large`, `invalid-argument`, `corrupted`,
+ * `transaction-conflict`, `store-unavailable`.
  */
 export interface ActorKv {
   get(key: string): Promise<Json | undefined>;
@@ -146,7 +147,10 @@ export interface ReminderOptions {
  * `store-unavailable`.
  */
 export interface ActorReminders {
-  /** Sets a reminder, and replaces one of the same name. Errors: `invalid-argument` for an actor without `onReminder`. */
+  /**
+   * Sets a reminder, and replaces one of the same name. In `onActivate`, one that is due fires first. Errors: `invalid-argument` for an actor
+   * without `onReminder`.
+   */
   set(name: string, reminder: ReminderOptions): Promise<void>;
   /** Returns whether there was a reminder of this name. */
   cancel(name: string): Promise<boolean>;

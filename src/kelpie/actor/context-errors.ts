@@ -3,6 +3,7 @@
  * the runtime is still intact, so a node need not end. The error is marked and not its promise, because code derives other promises from that.
  */
 import { isObject } from '../../core/values.js';
+import { KelpieError } from '../values/errors.js';
 import type { ActorKey } from '../values/ids.js';
 
 const receivers = new WeakMap<object, ActorKey>();
@@ -15,3 +16,11 @@ export function givenToCode<Thrown>(error: Thrown, actor: ActorKey): Thrown {
 
 /** The actor whose code got this error; undefined for any other error. */
 export const receiverOf = (error: unknown): ActorKey | undefined => (isObject(error) ? receivers.get(error) : undefined);
+
+/** The error for what the code of an actor has thrown. Its message goes to callers, the log and the store. */
+export function thrownByCode(thrown: unknown, withoutCredentials: (text: string) => string): KelpieError {
+  const error = KelpieError.from(thrown);
+  const message = withoutCredentials(error.message);
+  const { code, cause, chain, unsure, unserved } = error;
+  return message === error.message ? error : new KelpieError(code, message, { cause, chain, unsure, unserved });
+}

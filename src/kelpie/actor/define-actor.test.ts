@@ -84,38 +84,6 @@ async function outcomeOfCode(code: (ctx: Context<{ at?: Date | undefined }>) => 
 }
 
 describe('a defined actor', () => {
-  test('reports a field that its schema strips, at the first write and when it is dropped', async () => {
-    const Notes = defineActor({
-      name: 'notes',
-      idleMicros: 1_000_000,
-      state: () => ({ notes: [] as object[] }),
-      stateSchema: z.object({ notes: z.array(z.object({ text: z.string() })) }),
-      operations: { add: (ctx) => ctx.state.notes.push({ text: 'a', by: 'ann' }), first: (ctx) => ctx.state.notes[0] },
-    });
-    const { result, eventLog } = await simulateCluster({
-      nodes: 1,
-      serve: (platform) => new KelpieNode(platform, { parts: correctParts, actors: [Notes] }).run(),
-      async script({ platform }) {
-        const notes = callsThrough(new KelpieClient(platform, { nodes: ['n1'] }), platform.clock).actor(Notes, 'n');
-        await notes.add();
-        await notes.add();
-        await platform.clock.sleep(5_000_000);
-        return notes.first();
-      },
-    });
-    expect(result).toEqual({ text: 'a' });
-    expect(eventsOf(eventLog, 'state.stripped').map(({ body }) => body)).toMatchObject([
-      { field: 'notes.0.by', isLost: false },
-      { field: 'notes.0.by', isLost: true },
-    ]);
-  });
-
-  test('commits no state that its schema would refuse after a reload', async () => {
-    expect(await outcomeOfCode((ctx) => void (ctx.state.at = new Date(0)))).toMatch(
-      /^actor-error: .* at: .*expected date, received string/,
-    );
-  });
-
   test.each<readonly [string, Parameters<typeof outcomeOfCode>[0]]>([
     ['requestId', (ctx) => ctx.actor(Cart, 'a').activations(undefined, { requestId: 'r1' } as never)],
     ['deadlineMicros', (ctx) => ctx.call(actorRef('cart', 'a'), 'list', null, { deadlineMicros: 1 } as never)],
@@ -178,7 +146,7 @@ describe('a defined actor', () => {
       return { failure: third, items: await cart('a').list() };
     });
     expect(failure.code).toBe('actor-error');
-    expect(failure.message).toMatch(/^the state of cart:a, as JSON, does not fit its schema: items: /);
+    expect(failure.message).toMatch(/^the state of cart:a does not fit its schema: items: /);
     expect(items).toHaveLength(2);
   });
 

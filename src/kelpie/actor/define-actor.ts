@@ -4,10 +4,10 @@ import { type ActorCalls, actorCalls, type ProxyCallOptions, RESERVED_OPERATIONS
 import { checkTimeout } from '../primitives/deadlines.js';
 import { KelpieError, checkCallOptions } from '../values/errors.js';
 import { type ActorRef, actorRef } from '../values/ids.js';
-import { type Json, toJsonText } from '../values/json.js';
+import type { Json } from '../values/json.js';
 import { unshared } from '../values/unshared.js';
 import { checkedBy, checkIsSchema, type Schema } from './schema.js';
-import { type SchemaContext, strippedField } from './stripped-fields.js';
+import { StateSchema } from './state-schema.js';
 import { type OptionNames, wrongField } from '../../core/options.js';
 import { isObject } from '../../core/values.js';
 
@@ -37,11 +37,11 @@ type Hooks<State> = { readonly [Name in Exclude<keyof Actor<State>, 'initialStat
 export interface ActorOptions<Name extends string, State, Operations> extends Hooks<State>, Omit<ActorType<State>, 'namespace' | 'create'> {
   /** Addresses the actors, together with their ids: `cart` for `cart:c1`. */
   readonly name: Name;
-  /** The state of an actor that has none stored. Plain JSON. */
+  /** The state of an actor that has none stored. Plain JSON, and dates. */
   readonly state: () => State;
   /**
-   * Checks the state as JSON, in which a `Date` is a string, before each commit and on activation. On activation its output replaces the state:
-   * defaults are filled in, and fields that it strips are lost, with a warning. A strict schema fails the call that writes such a field.
+   * Checks the state on activation and before each commit, and its output replaces the state. It may describe a `Date` as a date or as a string.
+   * A call that writes a field which the schema lacks fails. Such a field stays if it is stored already, so remove it in `migrate`.
    */
   readonly stateSchema?: Schema<unknown, NoInfer<State>>;
   readonly operations: Operations;
@@ -119,48 +119,51 @@ export function defineActor<const Name extends string, State, Operations extends
     throw new KelpieError('invalid-argument', `an operation of ${name} cannot be called ${operationName}, which JavaScript uses itself`);
   }
 
-  /** Runs code of the actor, and checks the state that it leaves. */
-  const within = async (ctx: ActorContext<State>, code: (context: Context<State>) => unknown): Promise<unknown> => {
-    const context = new ActorCode(ctx);
-    const answer = await code(context.context);
-    // `undefined` deletes the state.
-    if (stateSchema !== undefined && context.usedState && ctx.state !== undefined) await fittingState(stateSchema, ctx, false);
-    return answer;
-  };
+  const instanceWith = (schema: StateSchema | undefined): Actor<State> => {
+    /** Runs code of the actor, and checks the state that it leaves. */
+    const within = async (ctx: ActorContext<State>, code: (context: Context<State>) => unknown): Promise<unknown> => {
+      const restoring = schema?.beforeRun(ctx);
+      if (restoring !== undefined) await restoring;
+      const context = new ActorCode(ctx);
+      const answer = await code(context.context);
+      // `undefined` deletes the state.
+      if (schema !== undefined && context.usedState && ctx.state !== undefined) await schema.afterRun(ctx);
+      return answer;
+    };
 
-  const hooks = Object.fromEntries(
-    (Object.entries(others) as readonly (readonly [string, unknown])[]).map(([key, value]) => {
-      if (!key.startsWith('on') || key === 'onEnd' || typeof value !== 'function') return [key, value];
-      const hook = value as (...given: readonly unknown[]) => unknown;
-      return [key, (ctx: ActorContext<State>, ...given: readonly unknown[]) => within(ctx, (context) => hook(context, ...given))];
-    }),
-  ) as Pick<Actor<State>, 'onActivate'>;
+    const hooks = Object.fromEntries(
+      (Object.entries(others) as readonly (readonly [string, unknown])[]).map(([key, value]) => {
+        if (!key.startsWith('on') || key === 'onEnd' || typeof value !== 'function') return [key, value];
+        const hook = value as (...given: readonly unknown[]) => unknown;
+        return [key, (ctx: ActorContext<State>, ...given: readonly unknown[]) => within(ctx, (context) => hook(context, ...given))];
+      }),
+    ) as Pick<Actor<State>, 'onActivate'>;
 
-  const actor: Actor<State> = {
-    ...hooks,
-    initialState: state,
-    async invoke(ctx, operationName, payload) {
-      const run = runs.get(operationName);
-      if (run === undefined) {
-        throw new KelpieError('invalid-argument', `${name} has no operation ${operationName}; it has ${[...runs.keys()].join(', ')}`);
-      }
-      const given = payload ?? undefined;
-      const schema = run[ARGUMENT];
-      const argument = schema === undefined ? given : unshared(await checkedArgument(schema, given, operationName));
-      return (await within(ctx, (context) => run(context, argument))) as Json | undefined;
-    },
-    ...(stateSchema === undefined
-      ? {}
-      : {
-          async onActivate(ctx: ActorContext<State> & Partial<SchemaContext>) {
-            const output = unshared(await fittingState(stateSchema, ctx, true));
-            if (ctx.adoptState === undefined) ctx.state = output;
-            else ctx.adoptState(output);
-            await hooks.onActivate?.(ctx);
-          },
-        }),
+    return {
+      ...hooks,
+      initialState: state,
+      async invoke(ctx, operationName, payload) {
+        const run = runs.get(operationName);
+        if (run === undefined) {
+          throw new KelpieError('invalid-argument', `${name} has no operation ${operationName}; it has ${[...runs.keys()].join(', ')}`);
+        }
+        const given = payload ?? undefined;
+        const ofArgument = run[ARGUMENT];
+        const argument = ofArgument === undefined ? given : unshared(await checkedArgument(ofArgument, given, operationName));
+        return (await within(ctx, (context) => run(context, argument))) as Json | undefined;
+      },
+      ...(schema !== undefined && {
+        async onActivate(ctx: ActorContext<State>) {
+          await schema.onActivate(ctx);
+          await hooks.onActivate?.(ctx);
+        },
+      }),
+    };
   };
-  return { ...others, namespace: namespace as string as Name, operations, create: () => actor };
+  // Without a schema, an activation keeps nothing of its own.
+  const shared = instanceWith(undefined);
+  const create = (): Actor<State> => (stateSchema === undefined ? shared : instanceWith(new StateSchema(stateSchema)));
+  return { ...others, namespace: namespace as string as Name, operations, create };
 }
 
 /** For programs without types, which would otherwise learn of these mistakes at the first call. Errors: `invalid-argument`. */
@@ -176,21 +179,6 @@ function checkFields(options: ActorOptions<string, unknown, unknown>): void {
   if (typeof (options.strictCalls ?? false) !== 'boolean') refuse('strictCalls', 'true or false');
   for (const hook of ['onActivate', 'onDeactivate', 'onEnd', 'onReminder'] as const)
     if (options[hook] !== undefined && options[hook] !== null && typeof options[hook] !== 'function') refuse(hook, 'a function');
-}
-
-/** Checks what the next activation will load. A `Date` that passed `z.date()` would come back as a string, and fail every activation. */
-async function fittingState<State>(
-  schema: Schema<unknown, State>,
-  ctx: ActorContext<State> & Partial<SchemaContext>,
-  replacesState: boolean,
-): Promise<State> {
-  const { actor, state } = ctx;
-  const what = `the state of ${actor.key}`;
-  const stored: unknown = state === undefined ? undefined : JSON.parse(toJsonText(state, what));
-  const output = await checkedBy(schema, stored, `${what}, as JSON,`, 'actor-error');
-  const stripped = strippedField(stored, output);
-  if (stripped !== undefined) ctx.reportStripped?.(stripped, replacesState);
-  return output;
 }
 
 /** One run of an actor's code. */

@@ -230,6 +230,22 @@ describe('an invocation', () => {
     expect(begun).toHaveLength(1);
   });
 
+  test('does not run on a machine that wakes after its lease has ended by the wall clock', async () => {
+    let clock;
+    const { eventLog } = await lab({
+      nodes: 1,
+      services: () => [{ name: 'clock', start: ({ runtime }) => void ({ clock } = runtime.platform) }],
+      script: async ({ call }) => {
+        await call('a', 'add');
+        const wallMicros = clock.wallMicros.bind(clock);
+        clock.wallMicros = () => wallMicros() + 20_000_000;
+        return call('a', 'get');
+      },
+    });
+    const steps = eventLog.filter(({ body }) => ['lease.expire-local', 'activate.load', 'invoke.start'].includes(body.type));
+    expect(steps.slice(2).map(({ body }) => body.byWallClock ?? body.type)).toEqual([true, 'activate.load', 'invoke.start']);
+  });
+
   test('does not run for a repeated request that has a stored outcome', async () => {
     const { eventLog } = await lab({
       nodes: 1,

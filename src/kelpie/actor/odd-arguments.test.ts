@@ -17,10 +17,11 @@ test.each([
   ['kv.delete', (ctx, name) => ctx.kv.delete(name)],
   ['reminders.set', (ctx, name) => ctx.reminders.set(name, { afterMicros: 1 })],
 ])('the error of %s for an illegal name is one that a node survives if nobody handles it', async (_, write) => {
+  let receiver;
   const { result } = await lab({
     nodes: 1,
-    operations: { write: (ctx, name) => write(ctx, name).catch(receiverOf) },
+    operations: { write: (ctx, name) => write(ctx, name).catch((error) => (receiver = receiverOf(error))) },
     script: ({ call }) => call('a', 'write', ''),
   });
-  expect(result).toEqual({ kind: 'ok', result: labActor('a').key });
+  expect([receiver, result.error.code]).toEqual([labActor('a').key, 'invalid-argument']);
 });

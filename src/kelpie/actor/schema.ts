@@ -25,10 +25,15 @@ export async function checkedBy<Output>(
 ): Promise<Output> {
   const result = await schema['~standard'].validate(value);
   if (result.issues === undefined) return result.value;
-  const issues = result.issues.slice(0, ISSUES_MAX).map(({ path = [], message }) => {
+  throw misfit(result.issues, what, code);
+}
+
+/** The error that says where a value does not fit. */
+export function misfit(all: readonly StandardSchemaV1.Issue[], what: string, code: KelpieErrorCode): KelpieError {
+  const issues = all.slice(0, ISSUES_MAX).map(({ path = [], message }) => {
     const place = path.map((part) => String(typeof part === 'object' ? part.key : part)).join('.');
     return place === '' ? message : `${place}: ${message}`;
   });
-  const more = result.issues.length - issues.length;
-  throw new KelpieError(code, `${what} does not fit its schema: ${issues.join('; ')}${more > 0 ? `; and ${more} more` : ''}`);
+  const more = all.length - issues.length;
+  return new KelpieError(code, `${what} does not fit its schema: ${issues.join('; ')}${more > 0 ? `; and ${more} more` : ''}`);
 }

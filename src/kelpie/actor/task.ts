@@ -15,6 +15,8 @@ export interface Task {
   readonly deadlineMicros: Micros;
   /** It stores the state only if it changes it. Otherwise an `onDeactivate` that reads would bring a deleted actor back. */
   readonly storesOnlyChanges?: true;
+  /** It is `onActivate`. */
+  readonly activates?: true;
   readonly code: (ctx: ActorContext<unknown>) => unknown;
 }
 

@@ -4,7 +4,6 @@ import { digestOf } from '../agents/idempotency.js';
 import { isRetriable, type KelpieErrorData } from '../values/errors.js';
 import type { ActorKey, ActorRef, RequestId } from '../values/ids.js';
 import { copyOf, type Json } from '../values/json.js';
-import type { KeyedRequest } from './keyed-request.js';
 
 /** Names one attempt to serve one due time of a reminder. It is void when it no longer agrees with the stored reminder. */
 export interface DueReminder {
@@ -13,6 +12,14 @@ export interface DueReminder {
   readonly plannedBy: number;
   /** Earlier attempts, which failed. */
   readonly failures: number;
+}
+
+/** See `keyed-request.ts`. */
+export interface KeyedRequest {
+  /** Digest of operation and payload. */
+  readonly digest: string;
+  /** Names the caller that waits. Until the request has ended, another caller with its key gets `in-progress`. Empty for one that joins it. */
+  readonly caller: string;
 }
 
 export interface Call {

@@ -1,21 +1,24 @@
 /**
- * Requests whose id is an idempotency key of a caller outside of the cluster. Such a key may come again with another request, which is
+ * Requests whose id a program has chosen, as a `requestId` or an idempotency key. Such an id may come again with another request, which is
  * refused. The digest of the request is stored beside its outcome, under a key of its own: nodes that do not know it pass it over.
  */
 import type { Bytes, Transaction } from '../../core/ports.js';
+import { digestOf } from '../agents/idempotency.js';
 import { KelpieError } from '../values/errors.js';
 import type { ActorKey, RequestId } from '../values/ids.js';
 import { join } from '../storage/keys.js';
 import { decodeRecord, encodeRecord, type ReadValue } from '../storage/sealed.js';
+import type { Call, KeyedRequest } from './call.js';
+
+export type { KeyedRequest };
 
 const DIGEST_FIELDS = { digest: 'string' } as const;
 
-export interface KeyedRequest {
-  /** Digest of operation and payload. */
-  readonly digest: string;
-  /** Names the caller that waits. Until the request has ended, another caller with its key gets `in-progress`. */
-  readonly caller: string;
-}
+export const requestDigest = ({ operation, payload }: Pick<Call, 'operation' | 'payload'>): string => digestOf({ operation, payload });
+
+/** Undefined for an id that Kelpie has generated. */
+export const keyedOf = (call: Call): KeyedRequest | undefined =>
+  call.keyed ?? (call.chosenId === true ? { digest: requestDigest(call), caller: '' } : undefined);
 
 /** Follows the key of an outcome. Request ids do not hold this byte, and the chunks of an outcome follow another one. */
 const DIGEST = Uint8Array.of(1);
@@ -23,7 +26,7 @@ const DIGEST = Uint8Array.of(1);
 const mismatch = (actor: ActorKey, request: RequestId): KelpieError =>
   new KelpieError(
     'idempotency-mismatch',
-    `idempotency key ${request} of ${actor} was used for another request; use a new key for a new request`,
+    `idempotency key or request id ${request} of ${actor} was used for another operation or argument; use a new one for a new request`,
   );
 
 /** Why a request may not join an open one with the same id; undefined when it may. */
@@ -35,7 +38,7 @@ export function refusalOf(
 ): KelpieError | undefined {
   if (open === undefined || joining === undefined) return undefined;
   if (open.digest !== joining.digest) return mismatch(actor, request);
-  if (open.caller === joining.caller) return undefined;
+  if (open.caller === joining.caller || open.caller === '' || joining.caller === '') return undefined;
   return new KelpieError('in-progress', `the request with idempotency key ${request} of ${actor} is still running; retry later`);
 }
 

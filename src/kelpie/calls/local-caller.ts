@@ -3,7 +3,6 @@
  * answered, so it takes effect at most once.
  */
 import type { Micros } from '../../core/ports.js';
-import { digestOf } from '../agents/idempotency.js';
 import { checkedPayload } from './call-messages.js';
 import { type Answer, type Call, failure, finalError, isTransient } from './call.js';
 import type { CallResult } from './client.js';
@@ -11,13 +10,13 @@ import { checkTimeout } from '../primitives/deadlines.js';
 import { KelpieError, type KelpieErrorData } from '../values/errors.js';
 import { type ActorRef, operationName, requestId } from '../values/ids.js';
 import type { Json } from '../values/json.js';
-import type { KeyedRequest } from './keyed-request.js';
+import { type KeyedRequest, requestDigest } from './keyed-request.js';
 import { REQUEST_ID_BYTES_ROOT_MAX } from '../settings/limits.js';
 import type { NodeAccess } from '../node-service.js';
 import { pauseMicros } from '../primitives/retry.js';
 
 export interface LocalCallOptions {
-  /** Id of the request: calls with the same id take effect at most once, and get the same answer. Generated when absent. */
+  /** Id of the request: calls with the same id take effect at most once, and get the same answer, or `idempotency-mismatch` if they differ. Generated when absent. */
   readonly requestId?: string;
   /**
    * Idempotency key: characters of a request id, at most 200 bytes. A request with the key of an earlier one gets its answer, for at least an
@@ -47,7 +46,7 @@ export class LocalCaller {
     const micros = checkTimeout(options.deadlineMicros ?? config.invocationMicros, 'deadlineMicros');
     const caller = dispatcher.callName();
     const { key, requestId: given } = options;
-    const keyed: KeyedRequest | undefined = key === undefined ? undefined : { digest: digestOf({ operation, payload }), caller };
+    const keyed: KeyedRequest | undefined = key === undefined ? undefined : { digest: requestDigest({ operation, payload }), caller };
     const call = {
       actor,
       request: requestId(key ?? given ?? caller, REQUEST_ID_BYTES_ROOT_MAX),

@@ -114,8 +114,8 @@ export type LeaseEvent =
       readonly untilMicros: Micros;
       readonly version: number;
     }
-  /** This node stops serving the actor before another node may take it over. */
-  | { readonly type: 'lease.expire-local'; readonly actor: ActorName; readonly token: number }
+  /** This node stops serving the actor before another node may take it over. `byWallClock`: the term has ended only by that clock. */
+  | { readonly type: 'lease.expire-local'; readonly actor: ActorName; readonly token: number; readonly byWallClock?: true }
   /** The record of the lease cannot be read. Unless it is repaired, this node stops serving the actor when the lease ends. */
   | { readonly type: 'lease.damaged'; readonly actor: ActorName; readonly token: number }
   /** A renewal or a commit found another owner. */
@@ -135,7 +135,8 @@ export type LeaseEvent =
 
 export const LEASE_SENTENCES: Sentences<LeaseEvent> = {
   'lease.renew': ({ actor }) => `renews its lease of ${actor}`,
-  'lease.expire-local': ({ actor }) => `stops serving ${actor}: its lease is about to end`,
+  'lease.expire-local': ({ actor, byWallClock }) =>
+    `stops serving ${actor}: its lease is about to end${byWallClock ? ' by the wall clock' : ''}`,
   'lease.damaged': ({ actor }) => `cannot renew its lease of ${actor}: the record of the lease is damaged`,
   'lease.lost': ({ actor, newestToken }) => `finds that another node has taken ${actor} with token ${newestToken}`,
   'lease.judge-expired': ({ actor, holder, unchangedMicros }) =>

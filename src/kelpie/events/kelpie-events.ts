@@ -83,8 +83,6 @@ export type ActivationEvent =
       /** `clean`: there was nothing to write. `failed`: the changes of `onDeactivate` were dropped. */
       readonly outcome: 'committed' | 'clean' | 'failed';
     }
-  /** `stateSchema` leaves out a field of the state. `isLost`: this activation drops it; otherwise the next one will. */
-  | { readonly type: 'state.stripped'; readonly actor: ActorName; readonly field: string; readonly isLost: boolean }
   /** `onEnd` threw or rejected. The activation has ended all the same. */
   | { readonly type: 'activate.end-fail'; readonly actor: ActorName; readonly code: string }
   /** The activation ended early and wrote nothing more. `codeRuns`: its claim is released when the code of its last call has ended. */
@@ -108,7 +106,6 @@ const ACTIVATION_SENTENCES: Sentences<ActivationEvent> = {
   'deactivate.yield': ({ actor }) => `interrupts onDeactivate of ${actor}, which waits in a cycle of calls`,
   'deactivate.done': ({ actor, outcome }) =>
     `has deactivated ${actor}${outcome === 'failed' ? ', and its last changes were not saved' : ''}`,
-  'state.stripped': ({ actor, field, isLost }) => `${isLost ? 'drops' : 'writes'} the field ${field} of ${actor}, which stateSchema strips`,
   'activate.end-fail': ({ actor, code }) => `gets an error from onEnd of ${actor}: ${code}`,
   'activate.drop': ({ actor, reason }) => `drops ${actor} from memory: ${reason.replaceAll('-', ' ')}`,
 };

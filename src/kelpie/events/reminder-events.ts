@@ -15,6 +15,8 @@ export type ReminderEvent =
       readonly afterMicros: Micros;
       readonly everyMicros: Micros | null;
       readonly dueMicros: Micros;
+      /** `onActivate` has set it while it was due. That due time fires first. */
+      readonly isDeferred?: true;
     }
   /**
    * A commit writes a reminder. `end` and `repeat`: it was served and has no other due time, or another one. `retry`: `onReminder` failed.

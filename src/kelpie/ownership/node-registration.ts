@@ -12,7 +12,7 @@ import { changeNode } from './registry-writes.js';
 
 /**
  * Registers this node and returns the number of its new incarnation. `boot` names the registration, the same for all its attempts.
- * `silence` keeps what the attempts have seen of other nodes. Errors: `store-unavailable`, `corrupted`, `overloaded` when the registry is
+ * `silence` keeps what the attempts have seen of other nodes. Errors: `store-unavailable`, `corrupted` (also for a store that has vanished), `overloaded` when the registry is
  * full, and those of `requireFreeName`.
  */
 export type RegisterNode = (runtime: Runtime, boot: string, silence: SilenceJudge) => Promise<number>;
@@ -29,6 +29,14 @@ export const registerNode: RegisterNode = async (runtime, boot, silence) => {
     if (record !== undefined) await requireFreeName(runtime, transaction, record, silence);
     earlier = record?.status ?? null;
     remaining = record === undefined ? await removeGoneNodes(runtime, transaction, silence) : undefined;
+    const isEmpty = remaining?.nodes === 0 && remaining.incarnation === 0;
+    if (isEmpty && runtime.home?.isUsed === true) {
+      throw new KelpieError(
+        'corrupted',
+        `node ${node} has served from its dataDirectory before, but its database is empty; check the setting database, mount its volume, or ` +
+          'restore it from a copy. To begin with an empty database on purpose, delete the dataDirectory of each node',
+      );
+    }
     if (remaining !== undefined && remaining.nodes >= runtime.capacities.nodes) {
       throw new KelpieError(
         'overloaded',

@@ -32,7 +32,28 @@ export interface StoredReminder {
   readonly error: string;
   /** When the next attempt may start: `dueMicros`, or later after a failure. */
   readonly attemptMicros: Micros;
+  /** What `onActivate` has set while this due time waited. */
+  readonly next?: NextReminder;
 }
+
+export interface NextReminder extends Pick<StoredReminder, 'payload' | 'dueMicros' | 'everyMicros'> {
+  /** `plannedBy` of the due time that it follows. A node that does not know this field copies it to later ones. */
+  readonly follows: number;
+}
+
+/** A due time that the commit of this invocation plans. */
+export const planned = ({ payload, everyMicros, dueMicros }: Omit<NextReminder, 'follows'>): StoredReminder => ({
+  payload,
+  everyMicros,
+  failures: 0,
+  error: '',
+  dueMicros,
+  attemptMicros: dueMicros,
+  plannedBy: 0,
+});
+
+export const nextOf = ({ next, plannedBy }: StoredReminder): StoredReminder | undefined =>
+  next?.follows === plannedBy ? planned(next) : undefined;
 
 const STORED = {
   payload: 'string',

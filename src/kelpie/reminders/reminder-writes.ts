@@ -6,7 +6,7 @@ import type { Head } from '../storage/records.js';
 import type { Runtime } from '../runtime.js';
 import type { Sealed } from '../storage/sealed.js';
 import type { ReminderChange, ReminderChanges } from './invocation-reminders.js';
-import { encodeDue, encodeReminder, readReminders, reminderKeys, type StoredReminder } from './reminder-records.js';
+import { encodeDue, encodeReminder, nextOf, readReminders, reminderKeys, type StoredReminder } from './reminder-records.js';
 
 /** The fields of a commit that concern reminders. */
 export interface ReminderCommit {
@@ -24,7 +24,13 @@ export type WriteReminders = (runtime: Runtime, transaction: Transaction, commit
 
 export const writeReminders: WriteReminders = async (runtime, transaction, { held, commit, reminders, state, after: head }) => {
   const actor = held.actor.key;
-  for (const [name, { why, before, after }] of state === null ? await withDeletion(transaction, held, reminders) : reminders) {
+  for (const [name, { why: reason, before, after }] of state === null ? await withDeletion(transaction, held, reminders) : reminders) {
+    if (reason === 'defer') {
+      // Its due time stays as it is, and so does the index.
+      if (after !== null) transaction.set(reminderKeys.record(held, name), encodeReminder(after));
+      continue;
+    }
+    const why = reason === 'follow' ? 'set' : reason;
     const next = after?.plannedBy === 0 ? { ...after, plannedBy: head.version } : after;
     runtime.emitter.assert(
       next === null || (next.plannedBy === head.version) === (why !== 'retry'),
@@ -89,8 +95,11 @@ async function withDeletion(transaction: Transaction, held: HeldClaim, changes: 
   const all = new Map<string, ReminderChange>([...changes].filter(([, { why }]) => why === 'set'));
   for (const name of stored.names) {
     if (all.has(name)) continue;
-    const why = changes.get(name)?.why;
-    all.set(name, { why: why === 'end' || why === 'repeat' ? 'end' : 'cancel', before: stored.get(name), after: null });
+    const { why, after } = changes.get(name) ?? {};
+    const before = stored.get(name);
+    const deferred = why === 'defer' && after ? nextOf(after) : undefined;
+    const wasServed = why === 'end' || why === 'repeat' || why === 'follow';
+    all.set(name, deferred === undefined ? { why: wasServed ? 'end' : 'cancel', before, after: null } : { why: 'set', before, after: deferred });
   }
   return all;
 }
@@ -101,6 +110,8 @@ const RECORD_BYTES = 200;
 /** Bytes that these changes add to a transaction, without the overhead of their keys. Texts are counted with the longest UTF-8. */
 export function reminderBytes(changes: ReminderChanges): number {
   let bytes = 0;
-  for (const { after } of changes.values()) bytes += after === null ? 0 : RECORD_BYTES + 3 * (after.payload.length + after.error.length);
+  for (const { after } of changes.values()) {
+    if (after !== null) bytes += RECORD_BYTES + 3 * (after.payload.length + after.error.length + (after.next?.payload.length ?? 0));
+  }
   return bytes;
 }

@@ -56,16 +56,40 @@ test.each([
   expect([eventsOf(eventLog, 'commit.done').length, result]).toEqual([commits, []]);
 });
 
-test('a stored cause keeps its data, without cycles and sockets', () => {
-  const response = { status: 402, data: { codes: ['declined'] } };
-  const thrown = Object.assign(new TypeError('failed', { cause: new DOMException('late', 'TimeoutError') }), { response });
-  const { cause } = repeatedError(storedError(KelpieError.from(Object.assign(thrown, { self: thrown, socket: new Map() }))));
-  expect([cause instanceof TypeError, cause.response, cause.self, cause.socket]).toEqual([true, response, undefined, undefined]);
+const storedCause = (thrown) => repeatedError(storedError(KelpieError.from(thrown), (text) => text.replaceAll('known-4711', '***'))).cause;
+
+test('a stored cause keeps its class, its simple fields and its own causes', () => {
+  const thrown = Object.assign(new TypeError('failed', { cause: new DOMException('late', 'TimeoutError') }), {
+    status: 402,
+    isFinal: true,
+  });
+  const cause = storedCause(Object.assign(thrown, { self: thrown, socket: new Map() }));
+  expect([cause instanceof TypeError, cause.status, cause.isFinal, cause.self, cause.socket]).toEqual([
+    true,
+    402,
+    true,
+    undefined,
+    undefined,
+  ]);
   expect([String(cause), String(cause.cause)]).toEqual(['TypeError: failed', 'TimeoutError: late']);
 });
 
+test('a stored cause has no credential', () => {
+  const fields = {
+    config: { auth: { password: 'private-1' } },
+    apiKey: 'private-2',
+    url: 'https://a:private-3@b/c?k=private-4',
+    hint: 'known-4711',
+  };
+  const cause = storedCause(
+    new AggregateError([Object.assign(new Error('to redis://:private-5@cache'), fields)], 'failed', { cause: fields }),
+  );
+  const kept = { url: 'https://***@b/c?k=***', hint: '***' };
+  expect([{ ...cause.errors[0] }, cause.cause]).toEqual([{ name: 'Error', message: 'to redis://***@cache', ...kept }, kept]);
+});
+
 test('a stored cause loses its deepest levels until it fits', () => {
-  const rows = Array.from({ length: 100 }, () => ({ text: 'x'.repeat(1_000) }));
-  const { cause } = repeatedError(storedError(KelpieError.from(Object.assign(new Error('failed'), { status: 402, rows }))));
-  expect([cause.status, cause.rows]).toEqual([402, Array(100).fill(null)]);
+  const errors = Array.from({ length: 100 }, () => new Error('x'.repeat(1_000)));
+  const cause = storedCause(Object.assign(new AggregateError(errors, 'failed'), { status: 402 }));
+  expect([cause.status, cause.errors]).toEqual([402, Array(100).fill(null)]);
 });

@@ -1,17 +1,24 @@
-/** The error that a journal keeps for the repeats of a call. Code decides by the fields of its `cause`, so those are kept too. */
+/**
+ * The error that a journal keeps for the repeats of a call. Code decides by the simple fields of its `cause`, such as `code` and `status`, so those
+ * are kept too. Objects inside it are not: the errors of HTTP clients carry their requests, with all credentials.
+ */
+import { credentialsIn } from '../../core/secrets/named-values.js';
+import { withoutUrlCredentials } from '../../core/url-credentials.js';
 import { KelpieError } from '../values/errors.js';
 import type { JournalEntry } from './journal-entries.js';
 
-/** The error of an SDK may reach everything in the process. Its deepest levels are dropped until it fits. */
+/** Of causes. The deepest are dropped until the error fits. */
 const LEVELS_MAX = 6;
 const CAUSE_LENGTH_MAX = 20_000;
 const STRING_LENGTH_MAX = 5_000;
 const CLASSES = [TypeError, RangeError, SyntaxError];
 
-export function storedError(error: KelpieError): Pick<JournalEntry, 'error' | 'cause'> {
+type Mask = (text: string) => string;
+
+export function storedError(error: KelpieError, withoutCredentials: Mask): Pick<JournalEntry, 'error' | 'cause'> {
   for (let levels = LEVELS_MAX; levels > 0 && error.cause !== undefined; levels--) {
     try {
-      const cause = JSON.stringify(dataOf(error.cause, levels, []));
+      const cause = JSON.stringify(dataOf(error.cause, levels, withoutCredentials));
       if (cause.length <= CAUSE_LENGTH_MAX) return { error: error.toData(), cause };
     } catch {
       // A getter has thrown, or a value is no JSON.
@@ -27,17 +34,24 @@ export function repeatedError({ error, cause }: Pick<JournalEntry, 'error' | 'ca
   return Object.defineProperty(repeated, 'cause', { value: JSON.parse(cause, revived), writable: true, configurable: true });
 }
 
-/** Leaves out cycles, and the instances of classes inside an error, such as its socket. */
-function dataOf(value: unknown, levels: number, outer: readonly object[]): unknown {
-  if (typeof value === 'string') return value.slice(0, STRING_LENGTH_MAX);
-  if (typeof value !== 'object' || value === null) return typeof value === 'bigint' ? undefined : value;
-  if (levels === 0 || outer.includes(value)) return undefined;
-  const inner = (item: unknown): unknown => dataOf(item, levels - 1, [...outer, value]);
-  if (Array.isArray(value)) return value.map(inner);
-  const isError = value instanceof Error;
-  if (!isError && outer.length > 0 && Object.getPrototypeOf(value) !== Object.prototype) return undefined;
-  const names = [...Object.keys(value), ...(isError ? ['name', 'message', 'code', 'cause', 'errors'] : [])];
-  return { ...Object.fromEntries(names.map((name) => [name, inner(Reflect.get(value, name))])), ...(isError && { $error: true }) };
+function simpleValue(value: unknown, mask: Mask): unknown {
+  if (typeof value === 'string') return mask(withoutUrlCredentials(value)).slice(0, STRING_LENGTH_MAX);
+  return value === null || typeof value === 'number' || typeof value === 'boolean' ? value : undefined;
+}
+
+function dataOf(thrown: unknown, levels: number, mask: Mask): unknown {
+  if (typeof thrown !== 'object' || thrown === null) return simpleValue(thrown, mask);
+  if (levels === 0) return undefined;
+  const isError = thrown instanceof Error;
+  const fieldOf = (name: string): unknown => {
+    const value: unknown = Reflect.get(thrown, name);
+    if (name === 'cause') return dataOf(value, levels - 1, mask);
+    if (name === 'errors' && Array.isArray(value)) return value.map((one) => dataOf(one, levels - 1, mask));
+    const simple = simpleValue(value, mask);
+    return name !== 'message' && typeof simple === 'string' && credentialsIn(name, simple).length > 0 ? undefined : simple;
+  };
+  const names = [...Object.keys(thrown), ...(isError ? ['name', 'message', 'code', 'cause', 'errors'] : [])];
+  return { ...Object.fromEntries(names.map((name) => [name, fieldOf(name)])), ...(isError && { $error: true }) };
 }
 
 function revived(_: string, value: unknown): unknown {

@@ -27,7 +27,7 @@ const HEADER = { entries: 'number', keptMicros: 'number' } as const;
 export const decodeHeader = (stored: Bytes, name: string): JournalHeader => decodeRecord<JournalHeader>(stored, name, HEADER);
 
 /** `fence` is that of commits. */
-export type JournalRuntime = Runtime<{ readonly fence: (transaction: Transaction, held: HeldClaim) => Promise<number | undefined> }>;
+export type JournalRuntime = Runtime<{ readonly fence: (transaction: Transaction, held: HeldClaim) => Promise<number | undefined>; readonly withoutCredentials: (text: string) => string }>;
 
 export class StoredJournal {
   readonly #runtime: JournalRuntime;

@@ -20,6 +20,7 @@ export interface StrictOptions {
   readonly outcomeKeptMicros: Micros;
   readonly clock: Clock;
   readonly inputs: RunInputs;
+  readonly withoutCredentials: (text: string) => string;
   /** Reads the journal, if the task has begun without it. Errors: any `KelpieError`. */
   readonly lookUp: () => Promise<void> | undefined;
 }
@@ -153,7 +154,7 @@ export class StrictCalls implements CallRule {
       };
       if (call.isAwaited()) journal.set(number, failed);
       if (!call.mayRepeat && !error.unsure && remains === undefined) this.#traceless += 1;
-      this.#provisional.set(number, { ...failed, ...storedError(error) });
+      this.#provisional.set(number, { ...failed, ...storedError(error, this.#options.withoutCredentials) });
       if (remains === 'final') this.#settled.set(number, 'error');
       throw error;
     }

@@ -68,12 +68,12 @@ export class TaskCalls {
 
   /** The rule for the next run. */
   nextRule(): CallRule {
-    const { config, platform } = this.#runtime;
+    const { config, platform, parts } = this.#runtime;
     const { outcomeKeptMicros } = config;
     if (!this.#isStrict) return (this.#rule = new WatchedCalls(this.journal, this.#report, outcomeKeptMicros));
     this.#repeatedInputs = this.#rule?.inputs?.toRepeat ?? this.#repeatedInputs;
     const inputs = new RunInputs(this.journal, this.#repeatedInputs);
-    const options = { report: this.#report, outcomeKeptMicros, clock: platform.clock, inputs, lookUp: () => this.#lookUpOnce() };
+    const options = { report: this.#report, outcomeKeptMicros, clock: platform.clock, inputs, lookUp: () => this.#lookUpOnce(), withoutCredentials: parts.withoutCredentials };
     return (this.#rule = new StrictCalls(this.journal, options));
   }
 

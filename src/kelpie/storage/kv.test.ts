@@ -159,22 +159,10 @@ describe('the key-value space', () => {
     };
     const { result } = await lab({
       nodes: 1,
-      operations: {
-        wrong: async (ctx) => {
-          const codes: Json[] = [];
-          for (const act of Object.values(wrong))
-            codes.push(
-              await act(ctx).then(
-                () => 'accepted',
-                (error: { code: string }) => error.code,
-              ),
-            );
-          return codes;
-        },
-      },
-      script: ({ call }) => call('a', 'wrong'),
+      operations: Object.fromEntries(Object.entries(wrong).map(([name, act], at) => [`wrong${at}`, (ctx) => act(ctx).then(() => name)])),
+      script: ({ call }) => Promise.all(Object.keys(wrong).map((_, at) => call('a', `wrong${at}`))),
     });
-    expect(result).toEqual({ kind: 'ok', result: Object.keys(wrong).map(() => 'invalid-argument') });
+    expect(result).toMatchObject(Object.keys(wrong).map(() => ({ error: { code: 'invalid-argument' } })));
   });
 
   test('refuses operations after the end of the invocation', async () => {

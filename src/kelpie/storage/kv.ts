@@ -8,7 +8,8 @@ import { givenToCode } from '../actor/context-errors.js';
 import { batchSize } from '../buggify.js';
 import type { HeldClaim } from '../ownership/claims.js';
 import { KelpieError, checkCallOptions } from '../values/errors.js';
-import { checkTextBytes, type Json, toJsonText, utf8 } from '../values/json.js';
+import { checkTextBytes, type Json, utf8 } from '../values/json.js';
+import { fromStoredText, toStoredText } from '../values/stored-values.js';
 import { nextKey, span } from './keys.js';
 import { KV_KEY_BYTES_MAX, KV_VALUE_BYTES_MAX } from '../settings/limits.js';
 import type { Runtime } from '../runtime.js';
@@ -37,7 +38,7 @@ export class StoreView {
   #begunMicros: Micros = 0;
   #replaced = false;
   #openReads = 0;
-  /** The first failed read. The invocation cannot commit after it, even if its code catches the error. */
+  /** The first failed read or rejected write. The invocation cannot commit after it, even if its code catches the error. */
   failure: unknown;
   /** Number of keys read from the database. */
   reads = 0;
@@ -178,26 +179,33 @@ class BufferedKv implements InvocationKv {
     return (await this.#value(key)) !== undefined;
   }
 
-  async set(key: string, value: Json): Promise<void> {
-    this.#change(key, () => {
-      const text = toJsonText(value, `the value of key ${key.slice(0, 80)}`);
+  set(key: string, value: Json): Promise<void> {
+    return this.#change(key, () => {
+      const text = toStoredText(value, `the value of key ${key.slice(0, 80)}`);
       checkTextBytes(text, KV_VALUE_BYTES_MAX, `the value of key ${key.slice(0, 80)}`);
       this.#write(key, seal(utf8(text), this.#runtime.capacities.chunkBytes), text);
     });
   }
 
-  async delete(key: string): Promise<void> {
-    this.#change(key, () => this.#write(key, null, undefined));
+  delete(key: string): Promise<void> {
+    return this.#change(key, () => this.#write(key, null, undefined));
   }
 
-  /** Code that does not await its writes works until a caller sends an illegal key or value, and that must not end the node. */
-  #change(key: string, write: () => void): void {
+  /** The caller gets the error of a rejected write, so code that has not awaited it causes no unhandled rejection. */
+  #change(key: string, write: () => void): Promise<void> {
+    let isLate = true;
     try {
       this.#check();
+      isLate = false;
       checkKey(key);
       write();
+      return Promise.resolve();
     } catch (error) {
-      throw givenToCode(error, this.#held.actor.key);
+      const rejected = Promise.reject(givenToCode(KelpieError.from(error), this.#held.actor.key));
+      if (isLate) return rejected;
+      this.#view.failure ??= error;
+      rejected.catch(() => undefined);
+      return rejected;
     }
   }
 
@@ -376,6 +384,6 @@ class BufferedKv implements InvocationKv {
   }
 }
 
-const parseBuffered = (text: string | undefined): Json | undefined => (text === undefined ? undefined : (JSON.parse(text) as Json));
+const parseBuffered = (text: string | undefined): Json | undefined => (text === undefined ? undefined : (fromStoredText(text) as Json));
 
 const kvName = (held: HeldClaim, key: string): string => `key ${key.slice(0, 80)} of ${held.actor.key}`;

@@ -13,6 +13,7 @@ import { fromUtf8 } from '../values/json.js';
 import { join } from './keys.js';
 import { keepRecord, knownRecord } from './known-records.js';
 import { CHUNK_BYTES, STATE_BYTES_MAX } from '../settings/limits.js';
+import { fromStoredText } from '../values/stored-values.js';
 import { pooledUtf8 } from '../values/pooled-text.js';
 import { messageOf } from '../../core/values.js';
 
@@ -161,7 +162,7 @@ function parsing<T>(name: string, parse: () => T): T {
 }
 
 /** Parses stored JSON text. Errors: `corrupted`. */
-export const parseStored = (value: Bytes, name: string): unknown => parsing(name, () => JSON.parse(fromUtf8(value)) as unknown);
+export const parseStored = (value: Bytes, name: string): unknown => parsing(name, () => fromStoredText(fromUtf8(value)));
 
 /** Records are short JSON texts in the format of values. They share their buffers: see `pooled-text.ts`. */
 export function encodeRecord(record: object): Bytes {

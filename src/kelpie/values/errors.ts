@@ -3,6 +3,7 @@
  */
 import { rejectInput, wrongOption } from '../../core/options.js';
 import type { NodeId } from '../../core/ports.js';
+import { withoutUrlCredentials } from '../../core/url-credentials.js';
 import { messageOf } from '../../core/values.js';
 
 /**
@@ -72,7 +73,7 @@ export interface KelpieErrorOptions {
 }
 
 /**
- * The failure of a call. Actors throw it to reject one.
+ * The failure of a call. Actors throw it to reject one. In its message, the password and the query of a URL are masked.
  * @example
  * throw new KelpieError('invalid-argument', 'the count must be positive');
  */
@@ -89,7 +90,7 @@ export class KelpieError extends Error {
     message: string,
     options: KelpieErrorOptions = {},
   ) {
-    super(message, options.cause === undefined ? undefined : { cause: options.cause });
+    super(withoutUrlCredentials(String(message)), options.cause === undefined ? undefined : { cause: options.cause });
     this.chain = options.chain;
     this.unsure = options.unsure === true || code === 'commit-unknown';
     this.unserved = options.unserved === true;
