@@ -11,6 +11,7 @@ import { openTcpTransport } from '../../src/real/tcp-transport.js';
 const BEFORE = process.env['KELPIE_BEFORE'];
 const NODES = ['n1', 'n2', 'n3'];
 const PORT = 7_101;
+const SECRET = 'a-secret-that-simulated-nodes-share';
 const READY_MS = 10_000;
 const CLIENTS = ['ann', 'ben'];
 const COUNTERS = ['one', 'two'];
@@ -26,6 +27,7 @@ const settingsOf = (node: string): string =>
     peers: Object.fromEntries(NODES.filter((other) => other !== node).map((other) => [other, { host: other, port: PORT }])),
     dataDirectory: 'data',
     database: { kind: 'foundationdb', clusterFile: 'fdb.cluster' },
+    secretFromEnvironment: 'SECRET',
   });
 
 async function startNodes(sim: Sim): Promise<void> {
@@ -33,6 +35,7 @@ async function startNodes(sim: Sim): Promise<void> {
     sim.host(node, '../kelpie-node.ts', {
       args: ['--config', 'node.json'],
       files: { 'node.json': settingsOf(node), 'fdb.cluster': 'simulated:simulated@127.0.0.1:4500' },
+      env: { SECRET },
       restart: 'always',
       ...(BEFORE !== undefined && { previous: `${BEFORE}/dist/runner/kelpie-node.js` }),
     });
@@ -43,7 +46,7 @@ async function startNodes(sim: Sim): Promise<void> {
 async function clientOf(host: HostContext): Promise<KelpieClient> {
   const { node: self, clock, random, tracer } = host;
   const addressOf = (node: string) => ({ host: node, port: PORT });
-  const transport = await openTcpTransport({ self, addressOf, clock, random, tracer });
+  const transport = await openTcpTransport({ self, addressOf, secret: SECRET, clock, random, tracer });
   return new KelpieClient({ ...host, transport }, { nodes: NODES, deadlineMicros: PATIENCE_MICROS });
 }
 

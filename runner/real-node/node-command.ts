@@ -8,7 +8,7 @@ import { printableLines } from '../../reports/text.js';
 import { receiverOf } from '../../src/kelpie/actor/context-errors.js';
 import { nodeProgram } from '../../src/kelpie/hosting/node-program.js';
 import { type NodeProgram, serveNode } from '../../src/kelpie/hosting/serve-node.js';
-import { realPlatform } from '../entries/real.js';
+import { withOptionalPackages } from '../../src/core/optional-package.js';
 import { ConfigError, readNodeConfig } from '../../src/real/node-config.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { actors as demoActors } from './demo-actors.js';
@@ -31,6 +31,8 @@ Fields of the configuration (relative paths start from its directory; node, list
                   { "kind": "foundationdb", "clusterFile", "apiVersion" }
   tls             { "certificate", "key", "authority" }, files in PEM format: encrypts the connections between nodes
   secretFile      a file with the shared secret that nodes and clients must have; or secretFromEnvironment, a variable
+  allowsUnauthenticated
+                  true lets a node start without tls or a secret, although listen is not a loopback address
   services        model, tools and http, which agents call, each { "baseUrl", "headers", "headersFromEnvironment" };
                   a call is one POST to baseUrl/OPERATION, and calls to an absent service are refused
   sandboxes       { "isolation": "wasm", "bubblewrap" or "limits-only", "image", "programs" }: runs untrusted programs
@@ -66,7 +68,7 @@ async function main(args: readonly string[]): Promise<number> {
       return 0;
     }
     const config = await readNodeConfig(file);
-    const code = await serve(await nodeProgram(file, config, config.actors ?? demoActors));
+    const code = await serve(await nodeProgram(file, config, config.actors ?? demoActors), file);
     // A slow stop handler or an open call to a service may keep the process alive.
     process.exit(code);
   } catch (error) {
@@ -89,8 +91,9 @@ function configFile(args: readonly string[]): string | undefined {
 }
 
 /** Resolves to the exit code. */
-async function serve(program: NodeProgram): Promise<number> {
-  const platform = await realPlatform(program.config);
+async function serve(program: NodeProgram, configFile: string): Promise<number> {
+  const { realPlatform } = await withOptionalPackages('a real node', () => import('../../src/real/platform.js'));
+  const platform = await realPlatform(program.config, { sources: { configFile } });
   const failed = (error: unknown, what: string): void => {
     platform.tracer.log.error({ err: error }, what);
     // The state of the node is unknown now. Its leases expire, and other nodes take over its actors.

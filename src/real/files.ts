@@ -5,6 +5,7 @@ import { join, sep } from 'node:path';
 import { type Disk, type DiskErrorCode, type DiskFile, type OpenMode, PortError } from '../core/ports.js';
 import { LOCK_NAME } from './directory-lock.js';
 import { messageOf } from '../core/values.js';
+import { DIRECTORY_MODE, FILE_MODE } from './private-files.js';
 import { withNewNames } from './embedded/new-names.js';
 
 const FLAGS: Readonly<Record<OpenMode, number>> = {
@@ -60,7 +61,7 @@ class Files implements Disk {
   async open(path: string, mode: OpenMode): Promise<DiskFile> {
     return attempt(`open of ${path} (${mode})`, async () => {
       // Otherwise a named pipe in the place of a file would block for ever.
-      const handle = await open(await this.#inside(path), FLAGS[mode] | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+      const handle = await open(await this.#inside(path), FLAGS[mode] | constants.O_NOFOLLOW | constants.O_NONBLOCK, FILE_MODE);
       if ((await handle.stat()).isDirectory()) {
         await handle.close();
         throw new PortError('EISDIR', `${path} is a directory`);
@@ -93,7 +94,7 @@ class Files implements Disk {
       for (let depth = 1; depth <= names.length; depth++) {
         const target = await this.#inside(names.slice(0, depth).join('/'));
         try {
-          await mkdir(target);
+          await mkdir(target, DIRECTORY_MODE);
         } catch (error) {
           if (codeOf(error) !== 'EEXIST') throw error;
           if (await isDirectory(target)) continue;

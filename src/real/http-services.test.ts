@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -175,5 +176,47 @@ describe('HTTP services', () => {
     for (const change of [{ timeoutMicros: 0 }, { timeoutMicros: 1.5 }, { responseBytesMax: -1 }]) {
       await expect(services.call({ ...request, ...change })).rejects.toMatchObject({ name: 'PortError', code: 'invalid-argument' });
     }
+  });
+});
+
+describe('a slow or broken service', () => {
+  const REQUEST = { service: 'model', operation: 'chat', body: new Uint8Array(), timeoutMicros: 60_000_000, responseBytesMax: 1_000 };
+
+  async function servicesAt(server) {
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => void server.close());
+    return new HttpServices({ services: new Map([['model', { baseUrl: `http://127.0.0.1:${server.address().port}` }]]), clock });
+  }
+
+  test('gets the time of its call, whatever timeouts the dispatcher of fetch has', async () => {
+    const services = await servicesAt(createServer((_, response) => response.end('{}')));
+    await services.call(REQUEST);
+    const global = globalThis[Symbol.for('undici.globalDispatcher.2')] ?? globalThis[Symbol.for('undici.globalDispatcher.1')];
+    const dispatch = vi.spyOn(global, 'dispatch');
+    onTestFinished(() => dispatch.mockRestore());
+    expect((await services.call(REQUEST)).status).toBe(200);
+    expect(dispatch.mock.calls).toMatchObject([[{ headersTimeout: 0, bodyTimeout: 0 }, expect.anything()]]);
+  });
+
+  test('does not keep a node that has stopped waiting', async () => {
+    const server = createServer();
+    const services = await servicesAt(server);
+    const call = services.call(REQUEST).catch(({ code }) => code);
+    await once(server, 'request');
+    await services.close();
+    expect([await call, await services.call(REQUEST).catch(({ code }) => code)]).toEqual(['timeout', 'refused']);
+  });
+
+  test.each([
+    ['{"choices":[', 'truncated'],
+    ['{"choices":[]}', 200],
+  ])('that ends the body %s with its connection gives %s', async (body, outcome) => {
+    const services = await servicesAt(createServer(({ socket }) => socket.end(`HTTP/1.0 200 OK\r\n\r\n${body}`)));
+    expect(
+      await services.call(REQUEST).then(
+        ({ status }) => status,
+        ({ code }) => code,
+      ),
+    ).toBe(outcome);
   });
 });

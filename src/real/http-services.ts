@@ -42,9 +42,21 @@ const NOT_SENT: ReadonlySet<string> = new Set([
 const TLS_FAILURE = /^(ERR_TLS|ERR_SSL|CERT_|UNABLE_TO_|SELF_SIGNED|DEPTH_ZERO)/;
 const BROKEN_RECORD = /BAD_RECORD_MAC|DECRYPTION_FAILED|UNEXPECTED_EOF/;
 
+type Dispatcher = NonNullable<RequestInit['dispatcher']>;
+
+/** The dispatcher of `fetch`, which may be a proxy that the program has set. The newest version of its interface comes first. */
+const globalDispatcher = (): Dispatcher =>
+  (Reflect.get(globalThis, Symbol.for('undici.globalDispatcher.2')) ?? Reflect.get(globalThis, Symbol.for('undici.globalDispatcher.1'))) as Dispatcher;
+
+/** By itself, `fetch` gives up after five minutes without data. Each call has a time limit of its own. */
+const WITHOUT_TIMEOUTS = {
+  dispatch: (options, handler) => globalDispatcher().dispatch({ ...options, headersTimeout: 0, bodyTimeout: 0 }, handler),
+} as Dispatcher;
+
 export class HttpServices implements Services {
   readonly #options: HttpServicesOptions;
-  #inFlight = 0;
+  readonly #open = new Set<AbortController>();
+  #isClosed = false;
 
   constructor(options: HttpServicesOptions) {
     this.#options = options;
@@ -56,12 +68,13 @@ export class HttpServices implements Services {
     if (service === undefined) {
       throw new ServiceError('refused', `no service ${request.service} is configured; give it a URL under \`services\``);
     }
+    if (this.#isClosed) throw new ServiceError('refused', 'the node has stopped');
     const most = this.#options.callsInFlightMax ?? CALLS_IN_FLIGHT_MAX;
-    if (this.#inFlight >= most) throw new ServiceError('refused', `${most} calls are open, which is the limit`);
+    if (this.#open.size >= most) throw new ServiceError('refused', `${most} calls are open, which is the limit`);
 
     const stop = new AbortController();
     const timer = this.#options.clock.after(request.timeoutMicros, () => stop.abort());
-    this.#inFlight++;
+    this.#open.add(stop);
     try {
       return await this.#exchange(request, service, stop);
     } catch (error) {
@@ -70,9 +83,15 @@ export class HttpServices implements Services {
       }
       throw error;
     } finally {
-      this.#inFlight--;
+      this.#open.delete(stop);
       timer.cancel();
     }
+  }
+
+  /** Ends the open calls as if their time had passed. A model may take minutes, and its call would keep the process alive. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    for (const stop of this.#open) stop.abort();
   }
 
   async #exchange(request: ServiceRequest, service: HttpService, stop: AbortController): Promise<ServiceResponse> {
@@ -85,13 +104,26 @@ export class HttpServices implements Services {
         body: request.body,
         redirect: 'manual',
         signal: stop.signal,
+        dispatcher: WITHOUT_TIMEOUTS,
       });
     } catch (error) {
       if (stop.signal.aborted) throw error;
       throw failure(request, error, 'reset');
     }
     const body = await readBody(request, response, stop);
+    if (isCutJson(response, body)) throw new ServiceError('truncated', `${nameOf(request)}: the connection closed in the middle of the response`);
     return { status: response.status, headers: Object.fromEntries(response.headers), body };
+  }
+}
+
+/** A response without a length or chunks ends with its connection, so only its content shows that it broke off. */
+function isCutJson({ headers }: Response, body: Uint8Array): boolean {
+  if (headers.has('content-length') || headers.has('transfer-encoding') || body[0] !== '{'.charCodeAt(0)) return false;
+  try {
+    JSON.parse(new TextDecoder().decode(body));
+    return false;
+  } catch {
+    return true;
   }
 }
 

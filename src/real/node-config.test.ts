@@ -74,7 +74,7 @@ describe('the configuration of a node', () => {
       { ...good, listen: { host: 'h', port: '7101' } },
       [/^node\.json: listen\.port: .*expected number.*got "7101"$/],
     ],
-    ['a number out of range', { ...good, listen: { host: 'h', port: 70_000 } }, [/listen\.port: .*65535.*got 70000$/]],
+    ['a number out of range', { ...good, listen: { host: '::1', port: 70_000 } }, [/listen\.port: .*65535.*got 70000$/]],
     ['a field that is missing', { ...good, node: undefined }, [/^node\.json: node: .*expected string/]],
     ['a field that does not exist', { ...good, lisen: {} }, [/Unrecognized key: "lisen"/]],
     ['a field deep inside that does not exist', { ...good, database: { ...good.database, path: 'x' } }, [/database: .*"path"/]],
@@ -83,8 +83,17 @@ describe('the configuration of a node', () => {
     ['an invalid node name', { ...good, node: '' }, [/^node\.json: node: expected a node name.*got ""$/]],
     [
       'a service without a URL',
-      { ...good, services: { model: { baseUrl: 'ftp://x' } } },
-      [/services\.model\.baseUrl: expected an http.*got "ftp:\/\/x"$/],
+      { ...good, services: { model: { baseUrl: 'ftp://user:private@x' } } },
+      [/services\.model\.baseUrl: expected an http: or https: URL$/],
+    ],
+    [
+      'sandboxes whose network reaches open ports',
+      {
+        ...good,
+        http: { port: 80 },
+        sandboxes: { isolation: 'bubblewrap', image: { name: 'a', version: '1.0.0' }, programs: {}, network: true },
+      },
+      [/sandboxes: with network.*set secretFile/, /sandboxes: with network.*set http.tokenFile/],
     ],
     ['a level of logs that does not exist', { ...good, log: { level: 'loud' } }, [/log\.level: .*"info".*got "loud"$/]],
     ['several at once', { ...good, node: 7, stopMicrosMax: 0 }, [/^node\.json: node: /, /^node\.json: stopMicrosMax: /]],

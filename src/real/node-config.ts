@@ -3,6 +3,7 @@ import { dirname, resolve } from 'node:path';
 import { z } from 'zod';
 import { type HttpSettings, httpSettings } from './http-settings.js';
 import { isNodeName } from './tcp-connection.js';
+import { isPortOpen, openPortProblem, PORT_REMEDY } from './node-port.js';
 import { LOG_LEVELS } from './log-level.js';
 import { sandboxSettings } from './sandboxes/sandbox-settings.js';
 import { parseJson, readText } from '../text/text-file.js';
@@ -80,6 +81,8 @@ const nodeConfig = z
     secretFile: z.string().min(1).optional(),
     /** Environment variable with the shared secret. */
     secretFromEnvironment: z.string().min(1).optional(),
+    /** Lets the node start without a secret or `tls`, although other machines or the network of its sandboxes reach it. */
+    allowsUnauthenticated: z.boolean().optional(),
     /** Services that agents call: `model`, `tools` and `http`. Calls to an absent one are refused. */
     services: services.default({}),
     /** Where programs run that nobody trusts. The node has no sandboxes when absent. */
@@ -108,7 +111,18 @@ const nodeConfig = z
     path: ['secretFromEnvironment'],
     error: 'expected either this or secretFile',
   })
-  .refine((config) => !(config.node in config.peers), { path: ['peers'], error: 'expected only other nodes, found this one' });
+  .refine((config) => !(config.node in config.peers), { path: ['peers'], error: 'expected only other nodes, found this one' })
+  .superRefine((config, context) => {
+    const refuse = (path: string, message: string): void => context.addIssue({ code: 'custom', path: [path], message });
+    const { listen, sandboxes, http, allowsUnauthenticated } = config;
+    const problem = openPortProblem(listen.host, config);
+    if (problem !== undefined) refuse('listen', problem);
+    if (sandboxes?.isolation !== 'bubblewrap' || !sandboxes.network || allowsUnauthenticated === true) return;
+    const reached = 'with network, commands reach this machine, so they could call every actor and agent';
+    if (isPortOpen(config)) refuse('sandboxes', `${reached} at the port of listen; ${PORT_REMEDY}`);
+    if (http !== undefined && (http.tokenFile ?? http.tokenFromEnvironment ?? http.tls?.authority) === undefined)
+      refuse('sandboxes', `${reached} over HTTP; set http.tokenFile or http.tokenFromEnvironment`);
+  });
 
 export type NodeConfig = z.infer<typeof nodeConfig>;
 /** A configuration in which fields with a default may be left out. */
@@ -146,7 +160,7 @@ export async function readNodeConfig(file: string): Promise<NodeConfig> {
   try {
     value = parseJson(text);
   } catch (error) {
-    throw new ConfigError(file, [{ field: '', problem: `expected JSON: ${reasonOf(error)}` }]);
+    throw new ConfigError(file, [{ field: '', problem: `expected JSON: ${withoutQuote(reasonOf(error))}` }]);
   }
   const config = checkNodeConfig(file, value);
   const folder = dirname(resolve(file));
@@ -208,8 +222,12 @@ function valueAt(value: unknown, path: readonly PropertyKey[]): string {
     if (typeof at !== 'object' || at === null) return '';
     at = (at as Readonly<Record<PropertyKey, unknown>>)[name];
   }
-  // Objects are not printed, because they may contain secrets.
-  return at === undefined || typeof at === 'object' ? '' : `, got ${JSON.stringify(at)}`;
+  // Objects, URLs and headers are not printed, because they may contain secrets.
+  const maySecret = typeof at === 'object' || (path[0] === 'services' && path.at(-1) !== 'kind');
+  return at === undefined || maySecret ? '' : `, got ${JSON.stringify(at)}`;
 }
+
+/** V8 quotes the text around some errors, and that may be a header. */
+const withoutQuote = (reason: string): string => reason.replace(/, (?:\.\.\.)?".*" ?(?:\.\.\.)? ?is not valid JSON$/s, '');
 
 const reasonOf = (error: unknown): string => messageOf(error);

@@ -81,10 +81,6 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice | undefined>> 
     level: 'warn',
     text: `onEnd of ${String(actor)} failed (${String(why)}) and does not run again; check that it has freed its resources`,
   }),
-  'state.stripped': ({ actor, field, isLost }) => ({
-    level: 'warn',
-    text: `stateSchema strips the field ${String(field)} of ${String(actor)}, so ${isLost === true ? 'this' : 'the next'} activation drops it; add it to the schema, or remove it in migrate`,
-  }),
   'call.mismatch': ({ actor, target, operation, how, isRejected }) => ({
     level: 'warn',
     topic: `mismatch ${String(actor).split(':')[0]} ${String(target).split(':')[0]} ${String(how)}`,

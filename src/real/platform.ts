@@ -1,6 +1,7 @@
 /** The Platform of a real process. It is opened as a whole or not at all, and closed in reverse order. */
 import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
+import { unescape } from 'node:querystring';
 import type { DestinationStream } from 'pino';
 import {
   type Database,
@@ -13,7 +14,6 @@ import {
   type Platform,
   PortError,
   SandboxError,
-  type Services,
 } from '../core/ports.js';
 import { ChatCompletions } from '../chat/chat-completions.js';
 import { CertificateWatch } from './certificate-watch.js';
@@ -22,14 +22,14 @@ import { RealClock } from './clock.js';
 import { watchCluster } from './cluster-watch.js';
 import { openFoundationDatabase } from './fdb-database.js';
 import { findClusterFile, localClusterFileWarning } from './fdb-module.js';
-import { lostDataWarning } from './embedded/store-files.js';
+import { credentialsOfEnvironment, credentialsOfHeader, masking, type WithoutCredentials } from './known-credentials.js';
 import { lockDirectory } from './directory-lock.js';
 import { openFiles } from './files.js';
 import { type HttpService, HttpServices } from './http-services.js';
 import { ProcessLifecycle, type SignalSource, type StopOutcome } from './lifecycle.js';
 import { ConfigError, type NodeConfig } from './node-config.js';
 import { type NodeIdentity, readIdentity, TlsFileError, type TlsFiles } from './node-identity.js';
-import { openPortWarning } from './node-port.js';
+import { type NodeSources, ownPathsOf } from './own-paths.js';
 import { loggedDatabase, peerLog } from './operator-log.js';
 import { RealRandom } from './random.js';
 import { readSecret } from './read-secret.js';
@@ -54,13 +54,15 @@ export interface PlatformOptions {
   readonly logs?: DestinationStream | undefined;
   /** Signals that ask the platform to stop; those of the process when absent. */
   readonly signals?: SignalSource | undefined;
+  /** Sandboxes see neither these files nor their projects. */
+  readonly sources?: NodeSources | undefined;
 }
 
 /**
  * Opens the platform. Errors: ConfigError for a secret or a file of the configuration that cannot be used; DatabaseError; SandboxError; PortError
  * with `in-use`, `unavailable`, a DiskErrorCode, or `invalid-argument` for a header of a service.
  */
-export async function realPlatform(config: NodeConfig, { logs, signals }: PlatformOptions = {}): Promise<RealPlatform> {
+export async function realPlatform(config: NodeConfig, { logs, signals, sources }: PlatformOptions = {}): Promise<RealPlatform> {
   if (process.platform === 'win32') {
     throw new UsageError('a real node cannot run on Windows, which does not sync directories; run it in WSL or in a Linux container');
   }
@@ -70,14 +72,22 @@ export async function realPlatform(config: NodeConfig, { logs, signals }: Platfo
   }
   const clock = new RealClock();
   const random = new RealRandom();
-  const tracer = new LogTracer({ node: config.node, level: config.log.level, ...(logs === undefined ? {} : { destination: logs }) });
-  const services = httpServices(config, clock);
+  const tracer = new LogTracer({
+    node: config.node,
+    level: config.log.level,
+    withoutCredentials: credentialMask(config),
+    ...(logs === undefined ? {} : { destination: logs }),
+  });
+  const addresses = serviceAddresses(config);
+  const http = new HttpServices({ services: addresses, clock });
+  const { model } = config.services;
+  const services = configuredServices(model?.kind === 'openai' ? new ChatCompletions(http, model) : http, addresses);
   const secret = await readSecret(`node ${config.node}`, {
     setting: 'secret',
     file: config.secretFile,
     variable: config.secretFromEnvironment,
   });
-  const opened: { close(): Promise<void> }[] = [];
+  const opened: { close(): Promise<void> }[] = [http];
   const closeAll = async (): Promise<void> => {
     for (const one of opened.toReversed()) await one.close();
   };
@@ -85,7 +95,7 @@ export async function realPlatform(config: NodeConfig, { logs, signals }: Platfo
     const disk: Disk = await openFiles(config.dataDirectory);
     opened.push(await lockDirectory(await realpath(config.dataDirectory), `node ${config.node}, process ${process.pid}`));
     for (const ignored of readableWarnings(config.sandboxes)) tracer.log.warn(ignored);
-    const sandboxes = await sandboxesOf(config);
+    const sandboxes = await sandboxesOf(config, sources);
     if (sandboxes !== undefined) opened.push(sandboxes);
     const store = await openDatabase(config, clock, random, (why) => tracer.log.warn(why));
     const database = loggedDatabase(store, tracer.log, clock, config.database.kind === 'embedded');
@@ -120,8 +130,6 @@ export async function realPlatform(config: NodeConfig, { logs, signals }: Platfo
         }),
       );
     }
-    const warning = openPortWarning((transport.address ?? config.listen).host, config);
-    if (warning !== undefined) tracer.log.warn(warning);
     let reportStopped: (outcome: StopOutcome) => void = () => undefined;
     const stopped = new Promise<StopOutcome>((resolve) => {
       reportStopped = resolve;
@@ -162,9 +170,10 @@ const identityOf = (files: TlsFiles, node: NodeId): Promise<NodeIdentity> =>
   });
 
 /** Errors: ConfigError for a program that cannot be used, SandboxError. */
-async function sandboxesOf({ node, dataDirectory, sandboxes }: NodeConfig): Promise<RealSandboxes | undefined> {
+async function sandboxesOf(config: NodeConfig, sources: NodeSources | undefined): Promise<RealSandboxes | undefined> {
+  const { node, dataDirectory, sandboxes } = config;
   if (sandboxes === undefined) return undefined;
-  return openSandboxes(join(dataDirectory, 'sandboxes'), sandboxes).catch((error: unknown) => {
+  return openSandboxes(join(dataDirectory, 'sandboxes'), sandboxes, ownPathsOf(config, sources)).catch((error: unknown) => {
     if (!(error instanceof SandboxError) || error.code !== 'invalid-argument') throw error;
     const problem = `${error.message}; name the file of a WebAssembly module for WASI preview 1`;
     throw new ConfigError(`node ${node}`, [{ field: 'sandboxes.programs', problem }]);
@@ -182,8 +191,6 @@ async function openDatabase(
       const { directory, bytesMax } = database;
       // Loaded only here: its native addon may be missing where nodes use FoundationDB.
       const { openEmbeddedDatabase } = await import('./embedded-database.js');
-      const warning = lostDataWarning(directory);
-      if (warning !== undefined) warn(warning);
       return openEmbeddedDatabase({ directory, clock, random, onStall: warn, ...(bytesMax === undefined ? {} : { bytesMax }) });
     }
     case 'foundationdb': {
@@ -224,9 +231,22 @@ export function serviceAddresses(config: NodeConfig): Map<string, HttpService> {
       const field = `headersFromEnvironment.${header}`;
       add(field, header, variable(field, called));
     }
-    services.set(name, { baseUrl: service.baseUrl, headers });
+    // `fetch` refuses a URL with credentials, in an error that quotes them.
+    const url = new URL(service.baseUrl);
+    if (url.username !== '' || url.password !== '') {
+      if (new Headers(headers).has('authorization')) refuse('baseUrl', 'it has a user or password, and there is a header authorization; remove one');
+      add('baseUrl', 'authorization', `Basic ${Buffer.from(`${unescape(url.username)}:${unescape(url.password)}`).toString('base64')}`);
+    }
+    services.set(name, { baseUrl: url.origin + url.pathname, headers });
   }
   return services;
+}
+
+/** Masks the credentials of the environment and of the node's services. Errors: those of `serviceAddresses`. */
+export function credentialMask(config: NodeConfig): WithoutCredentials {
+  const authorizations = [...serviceAddresses(config).values()].map(({ headers }) => new Headers(headers).get('authorization') ?? '');
+  const named = [config.secretFromEnvironment, config.http?.tokenFromEnvironment].map((name = '') => process.env[name] ?? '');
+  return masking([...credentialsOfEnvironment(), ...named, ...authorizations.flatMap(credentialsOfHeader)]);
 }
 
 /** Whether `fetch` accepts it. */
@@ -236,11 +256,4 @@ function isHeader(name: string, value: string): boolean {
   } catch {
     return false;
   }
-}
-
-function httpServices(config: NodeConfig, clock: RealClock): Services {
-  const services = serviceAddresses(config);
-  const plain = new HttpServices({ services, clock });
-  const { model } = config.services;
-  return configuredServices(model?.kind === 'openai' ? new ChatCompletions(plain, model) : plain, services);
 }

@@ -3,6 +3,8 @@ import pino, { type DestinationStream, type Logger } from 'pino';
 import type { NodeId, ProgramEvent, Tracer } from '../core/ports.js';
 import type { LogLevel } from './log-level.js';
 import { logOutput } from './log-output.js';
+import type { WithoutCredentials } from './known-credentials.js';
+import { loggedError } from './logged-error.js';
 import { noticeOf } from './operator-log.js';
 import { eventChannel, type PublishedEvent } from './event-channel.js';
 
@@ -12,6 +14,8 @@ export interface LogTracerOptions {
   readonly level: LogLevel;
   /** Standard output when absent. */
   readonly destination?: DestinationStream;
+  /** Gets each line. */
+  readonly withoutCredentials?: WithoutCredentials;
 }
 
 /** Characters that JSON leaves as they are, and that change a terminal: control characters, line separators, directions of writing. */
@@ -26,11 +30,11 @@ export class LogTracer implements Tracer {
   readonly #counters = new Map<string, number>();
   readonly #topicsLoggedAt = new Map<string, number>();
 
-  constructor({ node, level, destination }: LogTracerOptions) {
+  constructor({ node, level, destination, withoutCredentials = (line) => line }: LogTracerOptions) {
     this.#node = node;
-    const options = { level, base: { node, pid: process.pid } };
+    const options = { level, base: { node, pid: process.pid }, serializers: { err: (error: unknown) => loggedError(error) } };
     const stream = destination ?? logOutput(node);
-    this.log = pino(options, { write: (line) => stream.write(line.replace(UNESCAPED, escaped)) });
+    this.log = pino(options, { write: (line) => stream.write(withoutCredentials(line).replace(UNESCAPED, escaped)) });
   }
 
   emit(event: ProgramEvent, error?: string): void {

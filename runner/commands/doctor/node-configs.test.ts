@@ -15,13 +15,14 @@ test('doctor warns of a node that listens beyond loopback with neither a secret 
     file: { ...open, secretFile: 'secret' },
     variable: { ...open, secretFromEnvironment: 'SECRET' },
     tls: { ...open, tls: {} },
+    waived: { ...open, allowsUnauthenticated: true },
     other: { listen: open.listen },
     empty: null,
   };
   for (const [name, value] of Object.entries(files)) await writeFile(join(directory, `${name}.json`), JSON.stringify(value));
   await writeFile(join(directory, 'broken.json'), '{');
   const warnings = await nodeConfigWarnings(directory);
-  expect(warnings).toEqual([expect.stringMatching(/^open\.json: the node listens at 0\.0\.0\.0 without authentication.*set secretFile/)]);
+  expect(warnings).toEqual([expect.stringMatching(/^open\.json: the node would listen at 0\.0\.0\.0 without authentication.*set secretFile/)]);
   const finding = { id: 'node', found: true, version: '24', required: true, purpose: 'everything', remedy: '', problem: '' };
   expect(doctorText([finding], false, warnings)).toMatch(/^Warning: open\.json: /m);
 });

@@ -1,7 +1,7 @@
-/** Finds the configurations of Kelpie nodes in a directory, and warns of those whose port is open to other machines. */
+/** Finds the configurations of Kelpie nodes in a directory, and warns of those that do not start because their port would be open to other machines. */
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { openPortWarning } from '../../../src/real/node-port.js';
+import { openPortProblem } from '../../../src/real/node-port.js';
 import { parseJson, readText } from '../../../src/text/text-file.js';
 
 /** A larger file is a report or data. */
@@ -25,5 +25,5 @@ async function warningOf(file: string): Promise<string | undefined> {
   const config = (parseJson(await readText(file)) ?? {}) as Readonly<Record<string, unknown>>;
   const host = (config['listen'] as { readonly host?: unknown } | null | undefined)?.host;
   const isNode = typeof config['node'] === 'string' && typeof config['dataDirectory'] === 'string';
-  return isNode && typeof host === 'string' ? openPortWarning(host, config) : undefined;
+  return isNode && typeof host === 'string' ? openPortProblem(host, config) : undefined;
 }

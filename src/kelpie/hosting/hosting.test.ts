@@ -148,11 +148,11 @@ describe('a node in a program', () => {
     expect(await failure).toContain('await every call');
   });
 
-  test('warns of a service that agents never call', async () => {
-    const lines: string[] = [];
+  test('refuses a service that agents never call', async () => {
     const service = { baseUrl: `http://127.0.0.1:${ports[1]}` };
-    await start({ ...optionsOf(0), ...logged(lines), services: { model: service, tool: service } });
-    expect(lines).toEqual([expect.stringContaining('services.tool is ignored')]);
+    await expect(start({ ...optionsOf(0), services: { model: service, tool: service } })).rejects.toThrow(
+      'services.tool: agents call only',
+    );
   });
 
   test('refuses wrong settings, and names them', async () => {
@@ -228,16 +228,15 @@ describe('the node port', () => {
     await expect(connect({ nodes: {}, secret: '' })).rejects.toThrow('secret must be a string of 16 to');
   });
 
-  test.each([
-    ['0.0.0.0', {}, true],
-    ['0.0.0.0', { secretFromEnvironment: 'KELPIE_TEST_SECRET' }, false],
-    ['127.0.0.1', {}, false],
-  ])('at %s with %j warns at the start: %s', async (host, settings, warns) => {
-    const lines: string[] = [];
-    vi.stubEnv('KELPIE_TEST_SECRET', SECRET);
-    await start({ ...optionsOf(0), ...logged(lines), ...settings, peers: {}, listen: { host, port: 0 } });
-    expect(lines.join('').includes('without authentication')).toBe(warns);
-  });
+  test.each([{ secretFromEnvironment: 'KELPIE_TEST_SECRET' }, { allowsUnauthenticated: true }])(
+    'starts beyond loopback only with %j',
+    async (settings) => {
+      vi.stubEnv('KELPIE_TEST_SECRET', SECRET);
+      const open = { ...optionsOf(0), peers: {}, listen: { host: '0.0.0.0', port: 0 } };
+      await expect(start(open)).rejects.toThrow('listen: the node would listen at 0.0.0.0 without authentication');
+      expect((await start({ ...open, ...settings })).name).toBe('n1');
+    },
+  );
 });
 
 describe('a client', () => {

@@ -10,6 +10,8 @@ import { prepareHttpFront } from './http-front/open-front.js';
 import { inField, runtimeSettings } from './runtime-settings.js';
 import type { NodeProgram } from './serve-node.js';
 
+const AGENT_SERVICES: readonly string[] = ['model', 'tools', 'http'];
+
 /** `source` is the name of the configuration in errors. Errors: ConfigError, UsageError when a package is missing. */
 export async function nodeProgram(source: string, config: NodeConfig, actors: readonly (ActorType | string)[]): Promise<NodeProgram> {
   const refuse = (field: string, problem: string): never => {
@@ -23,6 +25,9 @@ export async function nodeProgram(source: string, config: NodeConfig, actors: re
   const directories = { dataDirectory, ...(database.kind === 'embedded' ? { 'database.directory': database.directory } : {}) };
   for (const [field, path] of Object.entries(directories)) {
     if (await isBlockedByFile(path)) refuse(field, `expected a directory, but ${path} is a file or lies below one; choose another path`);
+  }
+  for (const name of Object.keys(config.services).filter((one) => !AGENT_SERVICES.includes(one))) {
+    refuse(`services.${name}`, `agents call only ${AGENT_SERVICES.join(', ')}; rename or remove it`);
   }
   try {
     serviceAddresses(config);

@@ -1,5 +1,6 @@
 /** How much memory a node gives to waiting requests and to active actors, unless its configuration says. */
 import { getHeapStatistics } from 'node:v8';
+import { hardMemoryLimit } from '../../real/memory-limit.js';
 
 /** The gateway and the runtime each hold a copy of an argument, and so does each depth of calls that passes it on. */
 export const defaultWaitingBytes = (): number => Math.floor(heapBytes() / 8);
@@ -9,7 +10,6 @@ export const defaultActorBytes = (): number => Math.floor(heapBytes() / 2);
 function heapBytes(): number {
   const flags = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ');
   const oldMegabytes = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]);
-  // Without a container, Node returns 0 or undefined.
-  const limits = [getHeapStatistics().heap_size_limit, oldMegabytes * 2 ** 20, process.constrainedMemory() / 2];
+  const limits = [getHeapStatistics().heap_size_limit, oldMegabytes * 2 ** 20, hardMemoryLimit() / 2];
   return Math.min(...limits.filter((bytes) => bytes > 0));
 }

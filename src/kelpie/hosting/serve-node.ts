@@ -15,7 +15,7 @@ import type { Micros, NodeId } from '../../core/ports.js';
 import { deferred } from '../../real/deferred.js';
 import type { StopOutcome } from '../../real/lifecycle.js';
 import type { NodeConfig } from '../../real/node-config.js';
-import type { RealPlatform } from '../../real/platform.js';
+import { credentialMask, type RealPlatform } from '../../real/platform.js';
 import { StoreCheck } from '../membership/store-check.js';
 import { defaultActorBytes, defaultWaitingBytes } from './request-memory.js';
 import { thrownLog } from './thrown-log.js';
@@ -41,7 +41,6 @@ export interface NodeProgram {
   readonly openFront: OpenHttpFront | undefined;
 }
 
-const AGENT_SERVICES: readonly string[] = ['model', 'tools', 'http'];
 const COUNTERS_EVERY_MICROS: Micros = 60_000_000;
 
 const notAdmitted: NodeEnd = {
@@ -65,10 +64,6 @@ function otherStore(peer: NodeId, { database }: NodeConfig): NodeEnd {
 /** Starts a node. Resolves when it serves and its first attempt to join the cluster has ended, or when it has been asked to stop before. */
 export async function serveNode(platform: RealPlatform, { config, settings, actors: own, openFront }: NodeProgram): Promise<ServedNode> {
   const { log } = platform.tracer;
-  for (const name of Object.keys(config.services)) {
-    if (!AGENT_SERVICES.includes(name))
-      log.warn(`services.${name} is ignored, because agents call only ${AGENT_SERVICES.join(', ')}; rename or remove it`);
-  }
   const home = await homeIn(config.dataDirectory);
   const agents = new AgentNode(platform, correctParts, settings.agents);
   const sandboxes = config.sandboxes === undefined ? undefined : new SandboxNode({ ...settings.sandboxPool });
@@ -91,7 +86,7 @@ export async function serveNode(platform: RealPlatform, { config, settings, acto
     { name: 'calls', start: (started: NodeAccess) => void (access = started) },
     ...(front === undefined ? [] : [front]),
   ];
-  const parts = { ...correctParts, logThrown: thrownLog(platform) };
+  const parts = { ...correctParts, logThrown: thrownLog(platform), withoutCredentials: credentialMask(config) };
   const node = new KelpieNode(platform, {
     config: settings.kelpie,
     parts,

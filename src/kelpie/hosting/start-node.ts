@@ -46,7 +46,8 @@ export async function startHere(options: NodeOptions): Promise<RunningNode> {
   const { actors, logs, stopsOnSignals = false, ...given } = options;
   const config = checkNodeConfig('startNode', given);
   const program = await nodeProgram('startNode', config, actors);
-  const platform = await realPlatform(config, { logs, signals: stopsOnSignals ? undefined : NO_SIGNALS });
+  const sources = { modules: actors.filter((actor) => typeof actor === 'string') };
+  const platform = await realPlatform(config, { logs, signals: stopsOnSignals ? undefined : NO_SIGNALS, sources });
   const served = await serveNode(platform, program).catch(async (error: unknown) => {
     await platform.close();
     throw error;

@@ -1,6 +1,7 @@
 /** LMDB does not say who holds its write lock. So each writer notes its process id in a file as soon as it has the lock. */
 import { closeSync, constants, openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
+import { FILE_MODE } from '../private-files.js';
 
 export const NOTE_FILE = 'writer.pid';
 /** Each id covers the previous one. */
@@ -19,7 +20,7 @@ export class LockNote {
   readonly #file: number | undefined;
 
   constructor(directory: string) {
-    this.#file = attempt(() => openSync(join(directory, NOTE_FILE), constants.O_WRONLY | constants.O_CREAT | constants.O_NONBLOCK));
+    this.#file = attempt(() => openSync(join(directory, NOTE_FILE), constants.O_WRONLY | constants.O_CREAT | constants.O_NONBLOCK, FILE_MODE));
   }
 
   write(): void {

@@ -1,13 +1,14 @@
 /** A new file or directory is certain to exist after a power failure only when the directory that contains its name was synced. */
 import { closeSync, fsyncSync, mkdirSync, openSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { DIRECTORY_MODE } from '../private-files.js';
 
 /**
  * Creates the directory with its parents, lets `create` make files in it, and syncs every directory that has got a new name. The directory
  * itself is always synced, because a process that made the files before may have been killed before it synced them.
  */
 export function withNewNames<T>(directory: string, create: () => T, sync: (directory: string) => void = syncDirectory): T {
-  const firstMade = mkdirSync(directory, { recursive: true });
+  const firstMade = mkdirSync(directory, { recursive: true, mode: DIRECTORY_MODE });
   const created = create();
   for (const changed of changedDirectories(directory, firstMade)) sync(changed);
   return created;

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { open, type RootDatabase } from 'lmdb';
 import { DatabaseError, databaseErrorCode } from '../../core/ports.js';
+import { FILE_MODE } from '../private-files.js';
 import { withNewNames } from './new-names.js';
 import type { ByteStore } from './records.js';
 import { READERS_MAX } from './snapshots.js';
@@ -14,6 +15,8 @@ const MAP_FACTOR = 4;
 const MAP_BYTES_MAX = 2 ** 40;
 /** The largest page size at which LMDB allows the longest keys of its binding. */
 export const PAGE_BYTES = 8_192;
+/** The types of the binding lack this option. */
+const PRIVATE = { permissionsMode: FILE_MODE };
 
 export interface OpenStore {
   readonly root: RootDatabase;
@@ -56,6 +59,7 @@ function openTables(directory: string, mapSize: number): Pick<OpenStore, 'root' 
     maxDbs: 3,
     // Otherwise a commit is visible before it is durable, and a power failure could undo what was answered.
     overlappingSync: false,
+    ...PRIVATE,
   });
   const table = (name: string): ByteStore => root.openDB<Buffer, Buffer>({ name, keyEncoding: 'binary', encoding: 'binary' });
   try {
@@ -79,7 +83,7 @@ export function openStore(directory: string, bytesMax: number, { isOpenInProcess
     if (!isOpenInProcess) allocateFiles(directory);
     // A further open shares the map of the first.
     const mapBytes = isOpenInProcess ? PAGE_BYTES : mapBytesOf(directory, bytesMax);
-    const gate = open({ path: join(directory, GATE_FILE), noSubdir: true, overlappingSync: false });
+    const gate = open({ path: join(directory, GATE_FILE), noSubdir: true, overlappingSync: false, ...PRIVATE });
     try {
       const tables = gate.transactionSync(() => openTables(directory, mapBytes));
       return {

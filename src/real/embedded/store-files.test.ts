@@ -6,7 +6,6 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { isDamagedEmptyStore } from './file-header.js';
 import { LockNote } from './lock-holder.js';
 import { openStore, PAGE_BYTES } from './open-store.js';
-import { lostDataWarning } from './store-files.js';
 
 const BYTES_MAX = 1 << 24;
 const KEYS = 300;
@@ -65,7 +64,7 @@ const combined = (files, damages) => files.flatMap((file) => damages.map((damage
 
 test.each(combined(WITHOUT_DATA, CONTENTS))('a store opens with its data if %s is %s', async (file, damage) => {
   const directory = damaged(file, damage);
-  expect([lostDataWarning(directory), await keysIn(directory)]).toEqual([undefined, KEYS]);
+  expect(await keysIn(directory)).toBe(KEYS);
 });
 
 test.each(combined(WITHOUT_DATA, NO_FILES))('if %s is %s, the error has a remedy that works', async (file, damage) => {
@@ -79,9 +78,12 @@ test.each(Object.keys(DAMAGES).filter((damage) => !LOSSES.includes(damage)))('da
   await expect(keysIn(damaged('data.mdb', damage))).rejects.toThrow(/data\.mdb cannot be used: .*restore the store/);
 });
 
-test.each(LOSSES)('there is a warning if data.mdb was %s, and none for a new store', (damage) => {
-  expect(lostDataWarning(damaged('data.mdb', damage))).toContain('data.mdb is missing or empty');
-  expect(lostDataWarning(join(root, 'new'))).toBeUndefined();
+test.each(LOSSES)('a store does not open if data.mdb was %s, until it is deleted as a whole', async (damage) => {
+  const directory = damaged('data.mdb', damage);
+  await expect(keysIn(directory)).rejects.toThrow(`on purpose, delete ${directory}`);
+  await expect(keysIn(directory)).rejects.toThrow('it is missing or empty');
+  rmSync(directory, { recursive: true });
+  expect(await keysIn(directory)).toBe(0);
 });
 
 test('an intact gate stays, since other processes have it open', () => {

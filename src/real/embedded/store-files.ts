@@ -3,6 +3,7 @@ import { accessSync, constants, lstatSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { DatabaseError, databaseErrorCode } from '../../core/ports.js';
 import { messageOf } from '../../core/values.js';
+import { makePrivate } from '../private-files.js';
 import { DiskFullError, freeBytesOf } from './disk-space.js';
 import { isDamagedEmptyStore, refuseDamagedFile } from './file-header.js';
 import { allocateLockFile } from './lock-files.js';
@@ -43,6 +44,8 @@ function refuseUnusable(path: string, ifNoFile: string): void {
 export function prepareFiles(directory: string, pageBytes: number): void {
   refuseUnusable(join(directory, DATA_FILE), 'restore the store from a copy, or name another directory');
   for (const name of WITHOUT_DATA) refuseUnusable(join(directory, name), 'remove it, since it holds no data');
+  refuseLostData(directory);
+  makePrivate(directory, [DATA_FILE, NOTE_FILE, ...WITHOUT_DATA]);
   refuseDamagedFile(join(directory, DATA_FILE), pageBytes);
   if (isDamagedEmptyStore(join(directory, GATE_FILE))) rmSync(join(directory, GATE_FILE), { force: true });
 }
@@ -70,8 +73,11 @@ export function sizeOf(directory: string, name: string): number {
   }
 }
 
-/** A warning if the store has had commits, and would now start empty. Its user may have wanted that. */
-export function lostDataWarning(directory: string): string | undefined {
-  if (sizeOf(directory, NOTE_FILE) === 0 || sizeOf(directory, DATA_FILE) > 0) return undefined;
-  return `${join(directory, DATA_FILE)} is missing or empty, although the store has had commits, so it starts without data; if you need that data, stop all nodes and restore the store from a copy`;
+function refuseLostData(directory: string): void {
+  if (sizeOf(directory, NOTE_FILE) === 0 || sizeOf(directory, DATA_FILE) > 0) return;
+  throw new DatabaseError(
+    databaseErrorCode.ioError,
+    `${join(directory, DATA_FILE)} cannot be used: it is missing or empty, although the store has had commits; restore the store from a copy. ` +
+      `To begin with an empty store on purpose, delete ${directory} and the dataDirectory of each node`,
+  );
 }

@@ -8,6 +8,8 @@ import { dirname, normalize } from 'node:path';
 import { type SandboxCommand, SandboxError } from '../../core/ports.js';
 import type { CommandRunner, Finished } from './command-runner.js';
 import { BECOME_OTHER_USER, handOver, isRealRoot, mapUsers, NOBODY, OTHER_USER_OPTIONS } from './other-user.js';
+import { NO_OWN_PATHS, type OwnPaths } from '../own-paths.js';
+import { type Mount, mountOptions, mountsOf } from './mounts.js';
 import { withOwnStreams } from './own-streams.js';
 import { type ProcessSettings, SYSTEM_PATHS } from './sandbox-settings.js';
 import { messageOf } from '../../core/values.js';
@@ -37,8 +39,10 @@ export class ProcessCommands implements CommandRunner {
   /** 0 for no limit. */
   readonly #processesMax: number;
   readonly #changesUser: boolean;
+  readonly #ownPaths: OwnPaths;
 
-  constructor(settings: ProcessSettings, bubblewrap = 'bwrap') {
+  constructor(settings: ProcessSettings, bubblewrap = 'bwrap', ownPaths: OwnPaths = NO_OWN_PATHS) {
+    this.#ownPaths = ownPaths;
     this.#settings = settings;
     this.#bubblewrap = bubblewrap;
     this.#processesMax = settings.isolation === 'bubblewrap' ? (settings.processesMax ?? 0) : 0;
@@ -123,12 +127,12 @@ export class ProcessCommands implements CommandRunner {
 
   #walls(home: string): readonly string[] {
     if (this.#settings.isolation === 'limits-only') return [];
-    const { readable, network, memoryBytesMax } = this.#settings;
+    const { readable, network, memoryBytesMax, programs } = this.#settings;
+    const programFiles = Object.values(programs).flatMap((words) => words.filter((word) => word.startsWith('/')));
+    const mounts = mountsOf(readable, this.#ownPaths, programFiles);
     const inMemory = (path: string, bytes: number): readonly string[] => ['--perms', '1777', '--size', String(bytes), '--tmpfs', path];
-    // Bubblewrap would create the directories above a mount for its own user alone.
-    const readOnly = (path: string): readonly string[] => ['--dir', dirname(path), '--ro-bind-try', path, path];
     // The sandbox's own `/tmp` and `/dev` would hide what is mounted below them earlier.
-    const isCovered = (path: string): boolean => /^\/(tmp|dev)\/./.test(normalize(path));
+    const isCovered = ({ path }: Mount): boolean => /^\/(tmp|dev)\/./.test(path);
     return [
       this.#bubblewrap,
       '--unshare-all',
@@ -136,11 +140,12 @@ export class ProcessCommands implements CommandRunner {
       ...['--hostname', 'sandbox', '--die-with-parent', '--new-session', '--cap-drop', 'ALL'],
       ...(this.#changesUser ? OTHER_USER_OPTIONS : ['--uid', String(NOBODY), '--gid', String(NOBODY)]),
       ...['--dir', dirname(HOME)],
-      ...readable.filter((path) => !isCovered(path)).flatMap(readOnly),
+      ...mounts.filter((mount) => !isCovered(mount)).flatMap(mountOptions),
       ...['--proc', '/proc', '--dev', '/dev'],
       ...inMemory('/tmp', memoryBytesMax),
       ...inMemory('/dev/shm', Math.min(memoryBytesMax, SHARED_BYTES_MAX)),
-      ...readable.filter(isCovered).flatMap(readOnly),
+      ...mounts.filter(isCovered).flatMap(mountOptions),
+      ...mounts.flatMap(({ path, kind }) => (kind === 'hidden-directory' ? ['--remount-ro', path] : [])),
       ...['--bind', home, HOME, '--chdir', '/'],
       // Both are file systems in memory, without a size.
       ...['--remount-ro', '/dev', '--remount-ro', '/', '--'],

@@ -15,6 +15,7 @@ import {
 } from '../../core/ports.js';
 import { checkedCommand } from '../../core/sandbox-command.js';
 import { TIMER_MILLIS_MAX } from '../../core/time.js';
+import type { OwnPaths } from '../own-paths.js';
 import type { CommandRunner } from './command-runner.js';
 import { packHome } from './packed-home.js';
 import { ProcessCommands } from './process-commands.js';
@@ -34,8 +35,8 @@ type State = 'ready' | 'busy' | 'paused' | 'ended';
  * Opens the sandboxes whose homes are in this folder. Errors: SandboxError `unavailable` when programs cannot be kept in as the settings say, and
  * `invalid-argument` for a program that cannot be used.
  */
-export async function openSandboxes(directory: string, settings: SandboxSettings): Promise<RealSandboxes> {
-  const runner = settings.isolation === 'wasm' ? await WasmCommands.load(settings) : new ProcessCommands(settings);
+export async function openSandboxes(directory: string, settings: SandboxSettings, ownPaths?: OwnPaths): Promise<RealSandboxes> {
+  const runner = settings.isolation === 'wasm' ? await WasmCommands.load(settings) : new ProcessCommands(settings, undefined, ownPaths);
   // A command starts in its home, where a relative path to that home leads nowhere.
   const homes = resolve(directory);
   const sandboxes = new RealSandboxes(homes, settings.image, runner);

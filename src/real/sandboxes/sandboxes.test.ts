@@ -154,6 +154,42 @@ describe.skipIf(bubblewrap === undefined)('with bubblewrap', () => {
     await expect(openSandboxes(join(folder, 'homes'), { ...settingsOfBubblewrap(), readable })).rejects.toThrow(advice);
   });
 
+  test("a command sees none of the node's files in a readable directory, except its own program and what is listed", async () => {
+    const outer = await mkdtemp('/tmp/kelpie-readable-');
+    onTestFinished(() => rm(outer, { recursive: true }));
+    await chmod(outer, 0o755);
+    const files = [
+      'real/other',
+      'real/secret',
+      'real/store/data',
+      'real/app/.env',
+      'real/app/tool.sh',
+      'real/app/shown/a',
+      'real/app/shown/key',
+    ];
+    for (const file of files) {
+      await mkdir(join(outer, file, '..'), { recursive: true });
+      await writeFile(join(outer, file), 'echo content');
+    }
+    await symlink('real', join(outer, 'link'));
+    const settings = sandboxSettings.parse({
+      image,
+      isolation: 'bubblewrap',
+      programs: { ...programs, tool: ['/bin/sh', join(outer, 'link/app/tool.sh')] },
+      readable: ['/usr', '/bin', '/lib', '/lib64', join(outer, 'link'), join(outer, 'link/app/shown')],
+    });
+    const inReal = (paths) => paths.map((path) => join(outer, 'real', path));
+    const own = {
+      application: [...inReal(['app']), '/usr', '/'],
+      private: inReal(['secret', 'store', 'app/shown/key', 'app/.env', 'absent']),
+    };
+    const sandboxes = await openSandboxes(join(folder, 'homes'), settings, own);
+    onTestFinished(() => sandboxes.close());
+    const script = `cd ${outer}/link; grep -rl content . | sort; ls -A app; touch app/new 2>&1 | grep -c Read-only`;
+    const { output } = await (await sandboxes.create()).run(command('shell', script));
+    expect(Buffer.from(output).toString()).toBe('./app/shown/a\n./app/tool.sh\n./other\nshown\ntool.sh\n1\n');
+  });
+
   test('a directory of `readable` below /tmp is visible and read-only, and the rest of /tmp is private', async () => {
     const outer = await mkdtemp('/tmp/kelpie-readable-');
     onTestFinished(() => rm(outer, { recursive: true }));
