@@ -91,9 +91,9 @@ function configFile(args: readonly string[]): string | undefined {
 }
 
 /** Resolves to the exit code. */
-async function serve(program: NodeProgram, configFile: string): Promise<number> {
+async function serve(program: NodeProgram, file: string): Promise<number> {
   const { realPlatform } = await withOptionalPackages('a real node', () => import('../../src/real/platform.js'));
-  const platform = await realPlatform(program.config, { sources: { configFile } });
+  const platform = await realPlatform(program.config, { sources: { configFile: file } });
   const failed = (error: unknown, what: string): void => {
     platform.tracer.log.error({ err: error }, what);
     // The state of the node is unknown now. Its leases expire, and other nodes take over its actors.

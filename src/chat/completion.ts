@@ -3,7 +3,17 @@ import { chatName } from './chat-tools.js';
 import { type Fields, fieldsIn, isFields, objectsIn, type PlainAnswer, type PlainTool, parsed } from './plain-protocol.js';
 
 /** The values of `finish_reason` for a natural end, in lower case. Gateways pass on those of their providers. Some servers never send one. */
-const FINISHED: readonly string[] = ['', 'stop', 'tool_calls', 'function_call', 'eos', 'eos_token', 'stop_sequence', 'end_turn', 'tool_use'];
+const FINISHED: readonly string[] = [
+  '',
+  'stop',
+  'tool_calls',
+  'function_call',
+  'eos',
+  'eos_token',
+  'stop_sequence',
+  'end_turn',
+  'tool_use',
+];
 /** The calls for one message must fit into one response of its agent. */
 const KEPT_BYTES_MAX = 128_000;
 const BAD_GATEWAY = 502;
@@ -21,7 +31,8 @@ export function answerOf(completion: unknown, model: string, tools: readonly Pla
   const { content, refusal, tool_calls: calls } = fieldsIn(message);
   const text = textOf(content) || textOf(refusal);
   const providerMessage = keptOf(fieldsIn(message), model);
-  if (!FINISHED.includes(String(reason ?? '').toLowerCase())) return { type: 'cut', text, reason: `finish_reason ${String(reason)}`, providerMessage };
+  const isCut = typeof reason === 'string' && !FINISHED.includes(reason.toLowerCase());
+  if (isCut) return { type: 'cut', text, reason: `finish_reason ${reason}`, providerMessage };
   if (!isFields(message)) return { type: 'malformed' };
   const [call] = objectsIn(calls);
   if (call === undefined) return text.trim() === '' ? { type: 'empty' } : { type: 'text', text, providerMessage };

@@ -5,7 +5,6 @@ import { callsThrough } from '../calls/calls.js';
 import { KelpieClient } from '../calls/client.js';
 import { type Context, defineActor, operation } from './define-actor.js';
 import { KelpieError, type KelpieErrorData } from '../values/errors.js';
-import { eventsOf } from '../fixtures/lab.js';
 import { simulateCluster, type Stage } from '../fixtures/simulated-cluster.js';
 import { actorRef } from '../values/ids.js';
 import { KelpieNode } from '../node.js';

@@ -175,7 +175,8 @@ function checkFields(options: ActorOptions<string, unknown, unknown>): void {
   if (typeof state !== 'function') refuse('state', 'a function that returns the initial state, as in state: () => ({ count: 0 })');
   if (!isObject(operations)) refuse('operations', 'an object of functions, as in operations: { add: (ctx) => ++ctx.state.count }');
   checkIsSchema(stateSchema, `defineActor: stateSchema of ${name}`);
-  if (options.version === null || Number.isNaN(Number(options.version ?? 0))) refuse('version', 'a number');
+  const { version = 0 }: { readonly version?: unknown } = options;
+  if (version === null || Number.isNaN(Number(version))) refuse('version', 'a number');
   if (typeof (options.strictCalls ?? false) !== 'boolean') refuse('strictCalls', 'true or false');
   for (const hook of ['onActivate', 'onDeactivate', 'onEnd', 'onReminder'] as const)
     if (options[hook] !== undefined && options[hook] !== null && typeof options[hook] !== 'function') refuse(hook, 'a function');

@@ -66,7 +66,8 @@ test('a date stays one in a key', async () => {
 test('the defaults and conversions of a schema apply at once, as they do after a reload', async () => {
   const schema = z.object({ rows: z.array(z.object({ count: z.coerce.number(), unit: z.string().default('kg') })) });
   const [, before, after] = await outcomesOf({ rows: [] }, [{ schema }, write({ rows: [{ count: '5' }] }), read, { schema }, read]);
-  expect([before, after]).toEqual(Array(2).fill({ rows: [{ count: 5, unit: 'kg' }] }));
+  expect(before).toEqual({ rows: [{ count: 5, unit: 'kg' }] });
+  expect(after).toEqual(before);
 });
 
 test('a write of a field that the schema lacks is rejected with its path', async () => {

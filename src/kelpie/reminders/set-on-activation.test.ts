@@ -14,7 +14,7 @@ async function firedOf(set, afterFiring = () => undefined) {
     hooks: {
       onActivate: (ctx) => set(ctx, ++activations),
       onReminder(ctx, { name, payload }) {
-        fired.push(`${name}${payload}`);
+        fired.push(`${name}${JSON.stringify(payload)}`);
         return afterFiring(ctx, fired.length);
       },
     },
@@ -33,7 +33,7 @@ test('so do all that are due, even if the hook cancels each before it sets it', 
     for (const name of ['a', 'b'])
       await ctx.reminders.cancel(name).then(() => ctx.reminders.set(name, { afterMicros: 25 * SECOND, payload }));
   }
-  expect((await firedOf(set)).sort()).toEqual(['a1', 'b1']);
+  expect(new Set(await firedOf(set))).toEqual(new Set(['a1', 'b1']));
 });
 
 test('a due time that fails is retried, and the new setting follows it', async () => {
@@ -44,5 +44,5 @@ test('a due time that fails is retried, and the new setting follows it', async (
 
 test('a reminder that deletes the state cancels that setting too', async () => {
   const set = (ctx, payload) => ctx.reminders.set('a', { afterMicros: 10 * SECOND, payload });
-  expect(await firedOf(set, (ctx) => void (ctx.state = undefined))).toEqual(['a1']);
+  expect(await firedOf(set, (ctx) => (ctx.state = undefined))).toEqual(['a1']);
 });

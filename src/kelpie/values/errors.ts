@@ -90,7 +90,11 @@ export class KelpieError extends Error {
     message: string,
     options: KelpieErrorOptions = {},
   ) {
-    super(withoutUrlCredentials(String(message)), options.cause === undefined ? undefined : { cause: options.cause });
+    // Programs without types may pass anything.
+    super(
+      typeof message === 'string' ? withoutUrlCredentials(message) : message,
+      options.cause === undefined ? undefined : { cause: options.cause },
+    );
     this.chain = options.chain;
     this.unsure = options.unsure === true || code === 'commit-unknown';
     this.unserved = options.unserved === true;

@@ -6,7 +6,7 @@
  * other reader of JSON gets the usual string.
  */
 import { dateOf, isDate } from '../../core/dates.js';
-import { messageOf } from '../../core/values.js';
+import { isObject, messageOf } from '../../core/values.js';
 import { KelpieError } from './errors.js';
 
 const DATE_END = '\\u005a"';
@@ -45,7 +45,7 @@ class Survey {
       for (let at = 0; at < value.length; at++) if (!this.keeps(value[at])) return this.#within(`[${at}]`);
       return true;
     }
-    const hasOwnForm = typeof (value as { readonly toJSON?: unknown } | undefined)?.toJSON === 'function';
+    const hasOwnForm = isObject(value) && typeof (value as { readonly toJSON?: unknown }).toJSON === 'function';
     if (!hasOwnForm && (isPlainObject(value) || (this.allowsInstances && tagOf(value) === 'Object'))) {
       const fields = value as Readonly<Record<string, unknown>>;
       for (const name in fields) {
