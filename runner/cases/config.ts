@@ -4,7 +4,7 @@ import type { Fault } from '../../src/core/fault.js';
 import type { Invariant } from '../../src/core/invariant.js';
 import type { KnownBug } from '../../src/core/known-bug.js';
 import { checkTestOptions, type OptionNames, type RetiredOptions, SWITCHES, type Switches } from '../../src/core/options.js';
-import type { Scenario } from '../../src/core/scenario.js';
+import type { Scenario } from '../../src/core/user-scenario.js';
 import type { LoggedSpec, SpecOptions } from '../../src/core/mapping.js';
 
 /** A spec of the project. Its paths are relative to the config file. */

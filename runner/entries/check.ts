@@ -1,6 +1,7 @@
 /** `check`: a simulation in a test of any runner. */
 import { join } from 'node:path';
-import type { Scenario } from '../../src/core/scenario.js';
+import type { Scenario as InternalScenario } from '../../src/core/scenario.js';
+import type { Scenario } from '../../src/core/user-scenario.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { fileOfCaller } from '../../src/node/loader/entry-file.js';
 import { keepStandIns } from '../../src/sim/guard/guard.js';
@@ -15,7 +16,7 @@ import { commandOf, runnerWords } from '../testing/runner-command.js';
  * test('no deposit is lost', () => check(scenario, { seeds: 200 }));
  */
 export async function check(simulation: Scenario, options: CheckOptions = {}): Promise<void> {
-  const file = fileOfCaller(check) ?? simulation?.declaredIn ?? join(process.cwd(), 'test');
+  const file = fileOfCaller(check) ?? (simulation as InternalScenario | undefined)?.declaredIn ?? join(process.cwd(), 'test');
   if (typeof simulation?.client !== 'function') {
     throw new UsageError('check takes a simulation: check(simulation(name, async (sim) => { ... }), options)');
   }

@@ -12,8 +12,6 @@ import {
   type Sim,
   type SimulationProgram,
   type SpecMapping,
-  type SpecOptions,
-  type Step,
 } from './index.js';
 import { simTest } from './vitest.js';
 
@@ -57,12 +55,8 @@ expectTypeOf<Parameters<typeof simTest>[2]>().toEqualTypeOf<SimulationProgram>()
 expectTypeOf<Parameters<Sim['host']>[1]>().toEqualTypeOf<string>();
 expectTypeOf<Parameters<typeof defineRaces>[0]>().toExtend<RacesDefinition>();
 
-// Programs of 0.7.0 read specs and fake `Instances`. Those of 0.8.0 leave out mappings, and give their steps a state.
-expectTypeOf<Scenario['specs']>().toExtend<readonly SpecOptions[] | undefined>();
-expectTypeOf<readonly SpecOptions[]>().toExtend<Scenario['specs']>();
-expectTypeOf<NonNullable<Scenario['specs']>[number]['hidden']>().toEqualTypeOf<readonly string[] | undefined>();
-const fake: Instances = { see: (_name, { steps }) => expectTypeOf(steps).toEqualTypeOf<readonly Step[]>(), leave: () => undefined };
+expectTypeOf<Scenario>().not.toHaveProperty('auditBaseline');
 const annotated: SpecMapping = { start: (instances: Instances) => ({ observe: () => instances.see('one', { key: 'a', steps: [] }) }) };
 const logged: SpecMapping = { start: (instances) => ({ observe: () => instances.see('one', { key: 'a', steps: [{ state: { n: 1 } }] }) }) };
-for (const mapping of [annotated, logged]) mapping.start(fake);
+for (const mapping of [annotated, logged]) mapping.start({ see: () => undefined, leave: () => undefined });
 defineScenario({ id: 'logged', client: async () => undefined, specs: [{ module: './Lock.tla', hidden: ['Timeout'] }] });

@@ -1,3 +1,17 @@
 /** The entry `kelpie-dst/invariants`: the invariants of each spec, for the programs of users. */
 export type { GroupEvent, InvariantGroup } from '../../invariants/groups/group.js';
-export * from '../../invariants/groups/groups.js';
+export {
+  actorLifecycle,
+  actorState,
+  agentService,
+  checkpoint,
+  clusterMembership,
+  fdbTransaction,
+  lease,
+  migration,
+  registry,
+  reminders,
+  sandbox,
+  singleActivation,
+  wal,
+} from '../../invariants/groups/groups.js';

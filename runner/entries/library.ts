@@ -1,7 +1,7 @@
 /** The functions of the library that draw and simulate. They check what users pass in before the simulator gets it. */
 import type { Fault } from '../../src/core/fault.js';
 import { faults as allFaults } from '../../faults/index.js';
-import { type DrawableScenario, DRAWN_STRATEGIES, type DrawOptions, draw as drawCase } from '../cases/draw.js';
+import { DRAWN_STRATEGIES, type DrawOptions, draw as drawCase } from '../cases/draw.js';
 import { ownPartsOf } from '../cases/built-in.js';
 import { inTurn, specsOf, watched } from '../testing/run-here.js';
 import type { Scenario } from '../../src/core/scenario.js';
@@ -11,6 +11,7 @@ import { UsageError } from '../../src/core/usage-error.js';
 import { checkOptions, checkShape, knownOptions, type OptionNames } from '../../src/core/options.js';
 import type { Simulated, SimulateOptions } from '../../src/sim/simulate-options.js';
 import type { Watching } from '../../src/core/watching.js';
+import type { DrawableScenario } from '../../src/core/user-scenario.js';
 
 export { defineFault, defineInvariant, defineScenario, type ScenarioInput } from './definitions.js';
 

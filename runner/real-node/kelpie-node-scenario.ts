@@ -106,7 +106,7 @@ export const kelpieNodeScenario: Scenario<KelpieParts> = {
   async setUp(platform, stage) {
     if (stage.parts !== correctParts) stage.caveat(WITHOUT_BUG);
     // A late message would look like a slow node to the operator.
-    if (hasOperator(stage.workload)) stage.evenOutNetwork?.();
+    if (hasOperator(stage.workload)) stage.evenOutNetwork();
     await hosts().startHosts(platform, stage, SERVICES_HOST);
     await prepareRequests(contextOf(platform));
   },

@@ -68,7 +68,7 @@ const configurationOf = (node: NodeId, { knobs }: Stage<unknown>, servicesHost: 
 
 /** Resolves when the nodes have formed a cluster. They start again whenever they end. */
 export async function startHosts(platform: Platform, stage: Stage<unknown>, servicesHost: NodeId): Promise<void> {
-  const host = hostStarter(stage.hosts, stage.withinBudget === false ? redeploying : environment);
+  const host = hostStarter(stage.hosts, stage.withinBudget ? environment : redeploying);
   host(servicesHost, serveServices, { outside: true });
   const all: HostHandle<number>[] = [];
   const launch = (name: NodeId, place: number): HostHandle<number> => {
@@ -85,7 +85,7 @@ export async function startHosts(platform: Platform, stage: Stage<unknown>, serv
     all.push(handle);
     return handle;
   };
-  const takeOver = (place: number, { name }: FleetHost): void => stage.pointName?.(dnsName(NODES[place] ?? ''), name);
+  const takeOver = (place: number, { name }: FleetHost): void => stage.pointName(dnsName(NODES[place] ?? ''), name);
   const { places, inService } = new Fleet(stage, NODES.length, { launch, takeOver, isReady });
   for (const [place, first] of places.entries()) takeOver(place, first);
   started.set(stage, all);

@@ -73,7 +73,7 @@ export const loggedSteps = (module: string, names: Names): SpecMapping => ({
 });
 
 /** Instances that want to know of a line that resembles a step. */
-export interface WatchfulInstances extends Instances<LoggedStep> {
+export interface WatchfulInstances extends Instances {
   unreadLine?(): void;
 }
 

@@ -84,13 +84,13 @@ export class ApplicationClient {
     const { rollout } = this.#stage;
     const workload: WithApplications = this.#stage.workload;
     // On the slowest networks, a checkout takes longer than a stopping node has.
-    const restore = this.#stage.evenOutNetwork?.();
+    const restore = this.#stage.evenOutNetwork();
     await this.#all('setUp');
     if (rollout !== undefined && workload.rollsOutFirst === true) {
       await Promise.all([this.#all('useDuringStops'), rollout.complete()]);
       await this.#context.platform.clock.sleep(REST_MICROS);
     }
-    restore?.();
+    restore();
   }
 
   async perform({ op, application, deadlineMicros }: Visit): Promise<void> {
@@ -108,16 +108,16 @@ export class ApplicationClient {
   /** Ends what the owners have left open, and lets the applications come to rest. */
   async settle(rest: () => Promise<void>): Promise<void> {
     // Slow messages would make the days cost more than the rest of the run.
-    const restore = this.#stage.evenOutNetwork?.();
+    const restore = this.#stage.evenOutNetwork();
     await this.#all('settle');
     await rest();
-    restore?.();
+    restore();
   }
 
   async audit(): Promise<void> {
-    const restore = this.#stage.evenOutNetwork?.();
+    const restore = this.#stage.evenOutNetwork();
     await Promise.all([...this.#owners].map(([application, owner]) => this.#audit(application, owner)));
-    restore?.();
+    restore();
   }
 
   /** Ends after this time at the latest, so that the audit can say what is missing. */

@@ -44,7 +44,7 @@ const OFFERS: Scenario['offers'] = [...CLUSTER.offers, 'sandbox'];
 function userOf(platform: Platform, stage: Stage<KelpieParts>, what: string): User {
   const cluster = clusterOf(stage);
   const attemptMicros = planOf(stage.workload).isShipped ? ATTEMPT_MICROS_DEFAULT : ATTEMPT_MICROS;
-  const series = `${what}${stage.round?.().number}-`;
+  const series = `${what}${stage.round().number}-`;
   return { ...clientContext(platform, stage.workload, { nodes: () => cluster.entries, series, attemptMicros }), stage };
 }
 
@@ -80,7 +80,7 @@ async function verify(platform: Platform, stage: Stage<KelpieParts>): Promise<vo
   const { clock, random } = platform;
   const user = userOf(platform, stage, 'verify');
   const all = workIn(stage.workload.operations);
-  const isLast = stage.round?.().isLast !== false;
+  const isLast = stage.round().isLast;
   clusterOf(stage).forgetRetired();
   if (isLast) {
     await Promise.all(all.map(async ([part, operations]) => part.finish?.(user, operations)));

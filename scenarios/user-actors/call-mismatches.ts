@@ -21,7 +21,7 @@ export const judgingMismatches = (
     if (body.type !== 'call.mismatch') return;
     const advice = body.how === 'skipped' ? SKIP_REMEDY : MISMATCH_REMEDY;
     const hasGivenUp = body.how === 'skipped' && counting.has(body.actor);
-    if (!hasGivenUp && stage.option?.('failsOnCallMismatch') !== false) {
+    if (!hasGivenUp && stage.option('failsOnCallMismatch') !== false) {
       const seen = `${mismatchText(body)}; ${advice}. If the difference is harmless, set failsOnCallMismatch: false`;
       const failure = { type: 'check.failed', check: CHECK, expected: 'an operation that runs again makes the same calls', seen } as const;
       return tracer.emit(failure);

@@ -15,6 +15,7 @@ import {
 } from '../shared/builders/kelpie-system.js';
 import type { Environment } from '../../src/core/environment.js';
 import { type Scenario, type Stage, serverIds } from '../../src/core/scenario.js';
+import type { Scenario as UserScenario } from '../../src/core/user-scenario.js';
 import { auditDatabase } from '../shared/audit/audit.js';
 import { BUGGIFY_POINTS } from '../../src/kelpie/buggify.js';
 import { type Calls, callsThrough } from '../../src/kelpie/calls/calls.js';
@@ -78,7 +79,8 @@ export interface ActorSimulationParts {
   readonly program: () => Program | Promise<Program>;
 }
 
-export interface ActorSimulation extends Scenario<ActorSimulationParts> {
+export interface ActorSimulation extends UserScenario {
+  readonly parts: ActorSimulationParts;
   readonly name: string;
 }
 
@@ -135,7 +137,7 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
   if (options.previousActors === undefined && options.rollouts !== undefined)
     throw new UsageError(nothingToRollOut(`simulation '${name}'`, 'rollouts', "'previousActors'"));
   const hasProbe = options.asGoodAsBefore === true;
-  return {
+  const scenario: Scenario<ActorSimulationParts> & { readonly name: string } = {
     id,
     name,
     ...switchesIn(options),
@@ -214,12 +216,13 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
     },
     convergence: () => new ClusterConvergence(),
   };
+  return scenario;
 }
 
 async function beginRun(stage: Stage<ActorSimulationParts>): Promise<SharedRun> {
   const { parts, calendar } = stage;
   const unfired = new UnfiredReminders();
-  calendar?.observe((event) => unfired.observe(event));
+  calendar.observe((event) => unfired.observe(event));
   const program = await parts.program();
   return { program, notes: program.notes?.(), requests: new Map(), called: new Map(), unfired, probe: new Probe(USER_PROBE, stage) };
 }
@@ -302,7 +305,7 @@ class Client {
   /** Runs a function whose calls are repeated until they are answered, and whose sleeps may last for days. */
   certainly(what: string, operation: ClientOperation<unknown>): Promise<unknown> {
     const stage = this.#stage;
-    const expiring = stage.option?.('expiresResults') !== false ? expiringBy(stage.knobs, stage.parts.kelpie) : undefined;
+    const expiring = stage.option('expiresResults') !== false ? expiringBy(stage.knobs, stage.parts.kelpie) : undefined;
     const days = new Days(this.#platform, stage, { rests: RESTS, expiring });
     const close = (): void => days.close();
     const done = this.#call(operation, { random: this.#platform.random.fork(what), deadlineMicros: OUTCOME_KEPT_MICROS }, days);

@@ -94,7 +94,7 @@ export const walModel: Scenario<KelpieParts> = {
           await user.perform(step);
         } catch (error) {
           // A log must refuse to open what a lying disk has damaged. Its steps then stay undone.
-          if (withinBudget === false && error instanceof KelpieError && error.code === 'corrupted') break;
+          if (!withinBudget && error instanceof KelpieError && error.code === 'corrupted') break;
           throw error;
         }
         steps.shift();

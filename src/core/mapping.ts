@@ -34,19 +34,19 @@ export interface LoggedStep {
 export type SpecState = Readonly<Record<string, unknown>>;
 
 /** What one event shows about one instance: after any hidden steps either one of `steps` happened, or none did and `still` holds. */
-export interface Observation<Taken = Step> {
+export interface Observation {
   /** Describes the observation in messages. Observations of a module with equal keys must have equal steps. */
   readonly key: string;
   /** Exactly one of them happened. Empty if the observation only checks the state. */
-  readonly steps: readonly Taken[];
+  readonly steps: readonly LoggedStep[];
   /** States in which no step needs to have happened. TLC cannot evaluate it, so it needs a spec with a state graph. */
   readonly still?: (state: SpecState) => boolean;
 }
 
-/** Receives the observations of a mapping. `start` gets `Instances<LoggedStep>`, whose steps may also have a state. */
-export interface Instances<Taken = Step> {
+/** Receives the observations of a mapping. */
+export interface Instances {
   /** Adds an observation to an instance. The first one starts the instance. */
-  see(instance: string, observation: Observation<Taken>): void;
+  see(instance: string, observation: Observation): void;
   /** Stops judging an instance that the model cannot represent, such as a fourth node where it has three. The report counts the reasons. */
   leave(instance: string, why: string): void;
 }
@@ -97,7 +97,7 @@ export interface Mapping<Type extends string = string> {
   /** The types of events that the mapping receives. All if absent. */
   readonly eventTypes?: readonly Type[];
   /** Starts the mapping of one run. It keeps what the run has shown so far, such as which node has which place in the model. */
-  start(instances: Instances<LoggedStep>): { observe(event: TraceEvent): void };
+  start(instances: Instances): { observe(event: TraceEvent): void };
 }
 
 /** Translates the events of a run into steps of a module. `Body` is the type of the events that it reads. */
@@ -107,7 +107,7 @@ export interface SpecMapping<Body extends ProgramEvent = ProgramEvent> {
   /** The event types that the mapping receives. By default all except packets. */
   readonly eventTypes?: readonly Body['type'][];
   /** Starts the mapping of one run. */
-  start(instances: Instances<LoggedStep>): { observe(event: TraceEvent<Body>): void };
+  start(instances: Instances): { observe(event: TraceEvent<Body>): void };
 }
 
 /** A TLA+ spec of a user, and how the events of a run are its steps. */

@@ -204,7 +204,7 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
     };
     const described = await stage.parts.program();
     setEpoch(described.date);
-    if (epochMs() > USUAL_EPOCH_MS) stage.calendar?.skip((epochMs() - USUAL_EPOCH_MS) * 1_000);
+    if (epochMs() > USUAL_EPOCH_MS) stage.calendar.skip((epochMs() - USUAL_EPOCH_MS) * 1_000);
     else if (epochMs() < USUAL_EPOCH_MS) (stage.calendar as SimCalendar).setBack((USUAL_EPOCH_MS - epochMs()) * 1_000);
     const service = new Service(described, surroundings, habits.usesSnapshot ? prepared?.snapshot : undefined);
     const playing = new Playing(new TrialStage(service, platform));

@@ -2,7 +2,7 @@
 import type { Printed } from '../core/printed-output.js';
 import type { CallTracker } from '../core/calls.js';
 import type { RunnableFault } from '../core/fault.js';
-import type { RunnableScenario } from '../core/scenario.js';
+import type { RunnableScenario } from '../core/user-scenario.js';
 import type { HeldLink } from '../core/hosts.js';
 import type { Micros } from '../core/ports.js';
 import type { Run, ServerAnswers, SpecReport, Violation } from '../core/run.js';

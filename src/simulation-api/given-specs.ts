@@ -26,10 +26,9 @@ export function checkSpec(owner: string, spec: Spec): void {
 }
 
 /** Adds the given specs to those of a scenario. Throws UsageError for anything else. */
-export function withSpecs(owner: string, own: readonly Spec[], given: readonly Spec[]): readonly SpecOptions[] {
+export function withSpecs(owner: string, own: readonly Spec[], given: readonly Spec[]): readonly Spec[] {
   if (!Array.isArray(given)) throw new UsageError(`${owner}: specs must be an array, such as [{ module: './Lock.tla', mapping }]`);
   const added = given as readonly Spec[];
   for (const spec of added) checkSpec(`a spec of ${owner}`, spec);
-  // `Scenario.specs` keeps its released type. The readers of specs take both forms.
-  return [...own, ...added] as readonly SpecOptions[];
+  return [...own, ...added];
 }

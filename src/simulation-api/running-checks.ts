@@ -166,7 +166,7 @@ export class Checks {
       const text = `sim.assert got an empty array for '${message}', which counts as true. Compare its length.`;
       this.#stage.caveat({ id: 'empty-array/assert', text });
     }
-    if (this.#holds('assert', message, condition)) return this.#stage.held?.('assert', 1);
+    if (this.#holds('assert', message, condition)) return this.#stage.held('assert', 1);
     const evidence = finding === undefined ? this.#located(callStack(), message) : { finding };
     if (this.#failUnlessPast('assert', 'the assertion holds', message, evidence)) throw new AssertionFailed(message);
   }
@@ -175,7 +175,7 @@ export class Checks {
     if (this.#always.has(name)) throw new UsageError(`there is an invariant '${name}' already; give each a name of its own`);
     this.#always.set(name, { check, call: callStack() });
     this.#unchecked.add(name);
-    this.#stage.held?.(name, 0);
+    this.#stage.held(name, 0);
   }
 
   async eventually(name: string, check: () => unknown, { withinMicros, intervalMicros }: Polling, waiter: Waiter): Promise<void> {
@@ -186,7 +186,7 @@ export class Checks {
     const call = callStack();
     const wait: Wait = { name, waiter };
     this.#waits.add(wait);
-    this.#stage.held?.(name, 0);
+    this.#stage.held(name, 0);
     let quietMicros = 0;
     let idleMicros = 0;
     let hasComplained = false;
@@ -208,7 +208,7 @@ export class Checks {
       if (hasNoComplaintLeft || meaning === true || (typeof seen !== 'string' && this.#holds('eventually', name, seen))) {
         this.#waits.delete(wait);
         this.#met.add(name);
-        return this.#stage.held?.(name, 1);
+        return this.#stage.held(name, 1);
       }
       hasComplained ||= typeof returned === 'string';
       if (since === undefined || since !== this.#stage.quietSinceMicros()) quietMicros = 0;
@@ -230,14 +230,14 @@ export class Checks {
       for (let before = since; ; before = this.#stage.quietSinceMicros()) {
         // The last attempt comes at the limit, not long after it.
         const pauseMicros = Math.min(intervalMicros ?? LOOK_MICROS, Math.max(LOOK_MICROS, withinMicros - quietMicros));
-        const callbacks = this.#stage.callbacks?.() ?? 0;
+        const callbacks = this.#stage.callbacks();
         if (wait.isLeftBehind !== true) await this.#pause(wait, pauseMicros);
         if (wait.isLeftBehind === true) throw notAwaited(name, call);
         // Another fault starts the limit again.
         if (before !== this.#stage.quietSinceMicros()) quietMicros = 0;
         if (this.#stage.quietSinceMicros() !== undefined) quietMicros += pauseMicros;
         // One callback has ended this pause.
-        idleMicros = maySkip && this.#stage.callbacks?.() === callbacks + 1 ? idleMicros + pauseMicros : 0;
+        idleMicros = maySkip && this.#stage.callbacks() === callbacks + 1 ? idleMicros + pauseMicros : 0;
         pausedMicros += pauseMicros;
         if (pausedMicros + LOOK_MICROS > slowedMicros(idleMicros) || quietMicros >= withinMicros) break;
       }
@@ -275,7 +275,7 @@ export class Checks {
 
   /** The result of a check that a workload has made itself. A violation throws, as a failed assertion does. */
   judge(name: string, violation: HistoryViolation | undefined, evidence?: Evidence): void {
-    if (violation === undefined) return this.#stage.held?.(name, 1);
+    if (violation === undefined) return this.#stage.held(name, 1);
     this.#fail(violation.check, violation.expected, violation.seen, { ...historyOf(violation), ...evidence });
     throw new AssertionFailed(violation.seen);
   }
@@ -319,7 +319,7 @@ export class Checks {
       if (seen === false || typeof seen === 'string') {
         const evidence = thrown?.place === undefined ? this.#located(call, seen) : thrown;
         if (this.#failUnlessPast(name, name, seen === false ? 'it does not hold' : seen, evidence)) return;
-      } else this.#stage.held?.(name, 1);
+      } else this.#stage.held(name, 1);
     }
   };
 
@@ -331,18 +331,15 @@ export class Checks {
     for (const [nth, history] of this.#histories.entries()) {
       if (history.hasMetNamesake) this.#stage.caveat(NAMESAKE);
       const { violation, whyUndecided } = history.judge();
-      this.#stage.judged?.(
-        `history/${nth}`,
-        history.hasResult ? whyUndecided && undecidedCheck(history.check, whyUndecided) : EMPTY_HISTORY,
-      );
-      this.#stage.held?.(history.check, history.hasResult && whyUndecided === undefined && violation === undefined ? 1 : 0);
+      this.#stage.judged(`history/${nth}`, history.hasResult ? whyUndecided && undecidedCheck(history.check, whyUndecided) : EMPTY_HISTORY);
+      this.#stage.held(history.check, history.hasResult && whyUndecided === undefined && violation === undefined ? 1 : 0);
       if (violation === undefined || this.#failed) continue;
       if (violation === 'unknown') this.#emit({ type: 'history.undecided' });
       else this.#fail(violation.check, violation.expected, violation.seen, historyOf(violation));
     }
     for (const name of this.#always.keys()) {
       const text = `The invariant '${name}' was never checked: the simulation ended first, or its database was locked or not ready all the time.`;
-      this.#stage.judged?.(`always/${name}`, this.#unchecked.has(name) ? { id: `never-checked/${name}`, text } : undefined);
+      this.#stage.judged(`always/${name}`, this.#unchecked.has(name) ? { id: `never-checked/${name}`, text } : undefined);
     }
     for (const wait of this.#waits) {
       const text = `The check '${wait.name}' was never decided: the simulation or its host ended first. Await sim.eventually.`;
@@ -377,14 +374,14 @@ export class Checks {
    * its worst finding.
    */
   #failUnlessPast(check: string, expected: string, seen: string, evidence: Evidence): boolean {
-    if (this.#stage.goesPast?.({ invariant: check, seen, ...evidence }) === true) return false;
+    if (this.#stage.goesPast({ invariant: check, seen, ...evidence })) return false;
     this.#fail(check, expected, seen, evidence);
     return true;
   }
 
   #fail(check: string, expected: string, seen: string, evidence?: Evidence): void {
     this.#failed = true;
-    this.#stage.held?.(check, 0);
+    this.#stage.held(check, 0);
     const event: CheckEvent = { type: 'check.failed', check, expected, seen };
     if (evidence !== undefined) keepEvidence(event, evidence);
     this.#emit(event);

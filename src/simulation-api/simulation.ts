@@ -2,6 +2,7 @@
 import { Attached } from '../core/attached.js';
 import type { HostHandle, HostOptions } from '../core/hosts.js';
 import type { Scenario, Stage } from '../core/scenario.js';
+import type { Scenario as UserScenario } from '../core/user-scenario.js';
 import type { Micros, NodeId, Platform, Random } from '../core/ports.js';
 import type { Caveat, Operation, Workload } from '../core/run.js';
 import type { Capability } from '../core/seams.js';
@@ -53,7 +54,8 @@ export interface SimulationParts {
   readonly program: SimulationProgram;
 }
 
-export interface Simulation extends Scenario<SimulationParts> {
+export interface Simulation extends UserScenario {
+  readonly parts: SimulationParts;
   readonly name: string;
 }
 
@@ -159,7 +161,7 @@ export function simulationOf({ owner, name, options, program, driver }: Definiti
     };
     const atEnd: (() => void)[] = [];
     const reports: ProgramReports = {
-      asked: (asked) => stage.asked?.(asked),
+      asked: (asked) => stage.asked(asked),
       caveat: (caveat) => stage.caveat(caveat),
       atEnd: (callback) => void atEnd.push(callback),
     };
@@ -168,19 +170,19 @@ export function simulationOf({ owner, name, options, program, driver }: Definiti
     const returned: unknown = await stage.parts.program(sim);
     if (driver !== undefined) await driver.run({ sim, checks: running, stage, started }, returned);
     const hasPrevious = [...started.values()].some(({ options: given }) => 'previous' in given);
-    if (discovery.upgraded.length === 0 && hasPrevious) stage.judged?.('previous', UNSEEN_PREVIOUS);
+    if (discovery.upgraded.length === 0 && hasPrevious) stage.judged('previous', UNSEEN_PREVIOUS);
     if (discovery.upgraded.length === 0 && !hasPrevious && (discovery.callsRollOut || this?.rollouts !== undefined))
       rejectInput(nothingToRollOut(owner, discovery.callsRollOut ? 'sim.rollOut()' : 'rollouts', "the option 'previous' of a host"));
     if (discovery.upgraded.length > 0 && this?.rollouts?.length !== 0)
-      stage.asked?.({ id: 'rollout', ...(stage.rollout === undefined && { missing: NO_ROLLOUT }) });
+      stage.asked({ id: 'rollout', ...(stage.rollout === undefined && { missing: NO_ROLLOUT }) });
     // A simulation may assert or await its faults. A workload never does.
     if (discovery.failure !== undefined)
-      stage.asked?.({ id: FIRST_RUN_PASSES, missing: failedAtFirst(discovery.failure), ...(driver && { isRequired: true }) });
+      stage.asked({ id: FIRST_RUN_PASSES, missing: failedAtFirst(discovery.failure), ...(driver && { isRequired: true }) });
     for (const callback of atEnd) callback();
     running.ended();
   }
 
-  const usual: Simulation = {
+  const usual: Scenario<SimulationParts> & Pick<Simulation, 'name'> = {
     id,
     name,
     summary: name,

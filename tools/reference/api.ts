@@ -118,7 +118,7 @@ export const apiFileOf = (specifier: string): string => `${specifier.replaceAll(
 /** Throws for a value without a description or an example. @param root of the repository, after a build */
 export function apiPage(root: string, specifier: string, declarations: string, described: DescribedMembers): string {
   const all = exportsOf(declarations);
-  const values = [...all.values()].filter(({ isValue, isDeprecated }) => isValue && !isDeprecated);
+  const values = [...all.values()].filter(({ isValue }) => isValue);
   const bare = values.find(({ text, example }) => text === '' || example === undefined);
   if (bare !== undefined) throw new Error(`the export ${bare.name} needs a TSDoc comment with an @example`);
   const sections = LAYOUTS[specifier] ?? [{ title: 'Functions and constants', topics: values.map(({ name }) => [name] as const) }];

@@ -1,5 +1,5 @@
 /** Checks a run against every spec while it runs. A divergence ends the check of that instance, and never the run. */
-import type { LoggedStep, Mapping, Observation, Instances } from '../../../src/core/mapping.js';
+import type { Mapping, Observation, Instances } from '../../../src/core/mapping.js';
 import type { SpecReport, Violation } from '../../../src/core/run.js';
 import { EventBatch } from '../../../src/sim/trace/event-batch.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
@@ -95,7 +95,7 @@ export class Conformance {
 }
 
 /** The check of one module in one run. */
-class Part implements Instances<LoggedStep> {
+class Part implements Instances {
   readonly module: string;
   readonly eventTypes: Mapping['eventTypes'];
   /** What a mapping of a user threw. It reads no further event then. */
@@ -147,7 +147,7 @@ class Part implements Instances<LoggedStep> {
     }
   }
 
-  see(name: string, observation: Observation<LoggedStep>): void {
+  see(name: string, observation: Observation): void {
     const instance = this.#instances.get(name) ?? this.#begin(name);
     if (instance.candidates === undefined) return;
     const answer = this.#tracker.step(instance.candidates, observation);
@@ -210,7 +210,7 @@ class Part implements Instances<LoggedStep> {
     return instance;
   }
 
-  #diverge({ name, steps, after }: InstanceTrace, candidates: CandidateStates, observation: Observation<LoggedStep>): void {
+  #diverge({ name, steps, after }: InstanceTrace, candidates: CandidateStates, observation: Observation): void {
     this.#divergences++;
     const event = this.#event;
     if (event === undefined) throw new Error(`the mapping of ${this.module} reported a step before its first event`);

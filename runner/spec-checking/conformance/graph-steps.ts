@@ -71,7 +71,7 @@ function actionsOf(step: LoggedStep, graph: StateGraph, mapping: Mapping): reado
 }
 
 /** Throws RangeError when the mapping is wrong. */
-export function graphStepsOf(observation: Observation<LoggedStep>, graph: StateGraph, mapping: Mapping): GraphSteps {
+export function graphStepsOf(observation: Observation, graph: StateGraph, mapping: Mapping): GraphSteps {
   const steps = stepsOf(lineOf(observation.steps)).map((step) => ({ ...step, ids: actionsOf(step, graph, mapping) }));
   const actions = [...new Set(steps.flatMap(({ ids }) => ids))];
   if (steps.every(({ state }) => state === undefined)) return { actions, still: observation.still };

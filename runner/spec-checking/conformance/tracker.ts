@@ -3,7 +3,7 @@
  * are consistent with its observations. The result of an observation on a candidate set is cached for all runs of this thread. The cache is
  * bounded, and never changes a result.
  */
-import type { LoggedStep, Mapping, Observation } from '../../../src/core/mapping.js';
+import type { Mapping, Observation } from '../../../src/core/mapping.js';
 import { canonical } from '../../../src/core/trace.js';
 import { lineOf } from '../follow/follow.js';
 import type { StateGraph } from '../model-checkers/state-graph.js';
@@ -123,7 +123,7 @@ export class Tracker {
   }
 
   /** Throws RangeError when the observation names a hidden step, or one that the module does not have. The mapping is wrong then. */
-  step(candidates: CandidateStates, observation: Observation<LoggedStep>): Answer {
+  step(candidates: CandidateStates, observation: Observation): Answer {
     // For speed, the keys of built-in mappings are checked only when an answer is not cached.
     const key = this.mapping.model === undefined ? observation.key : this.#cacheKeyOf(observation);
     if (key !== undefined && candidates.generation === this.#generation) {
@@ -134,7 +134,7 @@ export class Tracker {
   }
 
   /** Undefined for an observation with a function, which cannot be compared. Throws RangeError for a key with other steps than before. */
-  #cacheKeyOf({ key, steps, still }: Observation<LoggedStep>): string | undefined {
+  #cacheKeyOf({ key, steps, still }: Observation): string | undefined {
     const text = canonical(steps.map(({ action = null, args = [] }) => [action, args]));
     const known = this.#texts.get(key) ?? text;
     if (known !== text)
@@ -154,7 +154,7 @@ export class Tracker {
     return [...ids].sort((a, b) => a - b).map((id) => this.graph.actions[id]?.label ?? '');
   }
 
-  #answer(states: Uint32Array, observation: Observation<LoggedStep>, key: string | undefined): Answer {
+  #answer(states: Uint32Array, observation: Observation, key: string | undefined): Answer {
     if (this.#bytes > this.#bytesMax) this.#forget();
     const candidates = this.#intern(states);
     const known = key === undefined ? undefined : candidates.answers.get(key);
@@ -259,7 +259,7 @@ export class Tracker {
     }
   }
 
-  #meaningOf(observation: Observation<LoggedStep>, key: string | undefined): Meaning {
+  #meaningOf(observation: Observation, key: string | undefined): Meaning {
     if (this.mapping.model === undefined) this.#cacheKeyOf(observation);
     const known = key === undefined ? undefined : this.#meanings.get(key);
     if (known !== undefined) return known;

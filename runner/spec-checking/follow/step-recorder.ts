@@ -57,7 +57,7 @@ export class StepRecorder implements WatchfulInstances, ValueSteps {
     }
   }
 
-  see(instance: string, { key, steps, still }: Observation<LoggedStep>): void {
+  see(instance: string, { key, steps, still }: Observation): void {
     const line = lineOf(steps);
     if (line.includes('null') && !this.#fitting.has(line)) this.#refuseAmbiguous(line);
     if (still !== undefined && this.#event !== undefined) {

@@ -1,5 +1,5 @@
 /** Follows one recorded instance through the state graph. Finds an execution, or the first observation that is not allowed. */
-import type { LoggedStep, Observation } from '../../../src/core/mapping.js';
+import type { Observation } from '../../../src/core/mapping.js';
 import { graphStepsOf } from '../conformance/graph-steps.js';
 import type { CandidateStates, Tracker } from '../conformance/tracker.js';
 import type { StateGraph } from '../model-checkers/state-graph.js';
@@ -63,7 +63,7 @@ function executionOf(instance: RecordedInstance, candidateSteps: readonly Candid
 function pathTo(
   target: number,
   from: Uint32Array,
-  observation: Observation<LoggedStep>,
+  observation: Observation,
   { graph, mapping }: Tracker,
   hidden: Uint8Array,
 ): { readonly source: number; readonly actions: readonly number[]; readonly action: number | undefined } {

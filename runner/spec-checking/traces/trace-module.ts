@@ -10,7 +10,7 @@
  *
  * On a known execution, the checker also evaluates the invariants of the spec. A search can be limited to states that satisfy them.
  */
-import type { LoggedStep, Mapping, Observation } from '../../../src/core/mapping.js';
+import type { Mapping, Observation } from '../../../src/core/mapping.js';
 import { ModelCheckError } from '../model-checkers/model-check-error.js';
 import type { SpecConfig } from '../model-checkers/spec-catalogue.js';
 import type { StateGraph } from '../model-checkers/state-graph.js';
@@ -168,11 +168,7 @@ export function traceModule(instances: readonly TracedInstance[], options: Trace
 }
 
 /** The disjuncts of an observation. */
-function casesOf(
-  observation: Observation<LoggedStep>,
-  { graph, formulas, mapping }: TraceModuleOptions,
-  variables: string,
-): readonly string[] {
+function casesOf(observation: Observation, { graph, formulas, mapping }: TraceModuleOptions, variables: string): readonly string[] {
   const { actions, allows, still } = graphStepsOf(observation, graph, mapping);
   const after = (action: number): string => (allows === undefined ? '' : ` /\\ (${formulas.of((_, id) => allows(action, id), "'")})`);
   return [

@@ -2,7 +2,7 @@
  * Contract of this folder: a saved run is checked against its specs as a whole. The run is recorded as one trace for each instance of a
  * spec (an actor, a log), and each trace becomes part of a TLA+ module that a model checker can check.
  */
-import type { LoggedStep, Mapping, Observation } from '../../../src/core/mapping.js';
+import type { Mapping, Observation } from '../../../src/core/mapping.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import type { EngineName } from '../model-checkers/model-checker.js';
 import type { Spec } from '../model-checkers/spec-catalogue.js';
@@ -10,7 +10,7 @@ import type { TlaState } from '../../../src/core/tla.js';
 
 /** An observation, and the event that it was made of. */
 export interface Seen {
-  readonly observation: Observation<LoggedStep>;
+  readonly observation: Observation;
   readonly event: TraceEvent;
 }
 

@@ -1,6 +1,6 @@
 /** The types of `simTest`, which follow those of Vitest's `test`. */
 import type { TestAPI, TestContext, TestOptions } from 'vitest';
-import type { Scenario } from '../../../src/core/scenario.js';
+import type { Scenario } from '../../../src/core/user-scenario.js';
 import type { Sim, SimulationProgram } from '../../../src/simulation-api/sim.js';
 import type { CheckOptions } from '../check.js';
 

@@ -22,6 +22,6 @@ export const applications: WorkloadPart<Visit> = {
     const slot = { kind: 'visit', client: 0, atMicros: 0, deadlineMicros: 60 * SECOND } as const;
     await clientOf(user).perform({ ...slot, op: user.history.nextName(), application: 'transfers' });
     // Only applications at rest can be audited.
-    if (user.stage.round?.().isLast !== false) await clientOf(user).audit();
+    if (user.stage.round().isLast) await clientOf(user).audit();
   },
 };

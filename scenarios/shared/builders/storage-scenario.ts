@@ -244,7 +244,7 @@ export function storageScenario(
       return performOnSchedule(platform, operations as readonly StorageOperation[], (operation) => client.perform(operation));
     },
     async verify(platform, stage) {
-      const client = new StorageClient(platform, order, `verify${stage.round?.().number}-`);
+      const client = new StorageClient(platform, order, `verify${stage.round().number}-`);
       for (const node of serverIds(stage.workload)) {
         await client.probe(node);
         // A recovery that went wrong may show only in the next one, after a write. Crashes are left to faults, so that reports can name them.

@@ -61,7 +61,7 @@ export async function createAndDelete({ platform, client }: ClientContext, stage
   const probe = new Probe(LEFTOVERS, stage);
   probes.set(stage.hosts, probe);
   await probe.measureBefore(async () => figuresOf(await readLeftovers(platform)));
-  const restore = stage.evenOutNetwork?.();
+  const restore = stage.evenOutNetwork();
   const session = actorRef(sessionType.namespace, ID);
   const agents = new AgentService(client, platform.clock);
   const results = [
@@ -72,7 +72,7 @@ export async function createAndDelete({ platform, client }: ClientContext, stage
     await agents.delete(ID, { key: 'delete' }),
   ];
   for (const result of results) if (result.kind !== 'ok') throw result.error;
-  restore?.();
+  restore();
 }
 
 export async function measureLeftovers({ platform }: ClientContext, { hosts }: Stage<unknown>): Promise<void> {

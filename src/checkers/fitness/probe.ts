@@ -59,7 +59,7 @@ export class Probe {
 
   /** @param warmUp fills caches and opens connections, and is not measured. */
   async measureBefore(round: Round, warmUp?: () => Promise<unknown>): Promise<void> {
-    const restore = this.#stage.evenOutNetwork?.();
+    const restore = this.#stage.evenOutNetwork();
     await warmUp?.();
     let worst: Figures = {};
     for (let rounds = 0; rounds < this.#design.roundsBefore; rounds++) {
@@ -68,13 +68,13 @@ export class Probe {
       for (const [kind, { micros, successPercent }] of kinds) {
         const missing = `The check 'as-good-as-before' never compared '${kind}', which failed before the faults. Find out why it fails.`;
         const hasSucceeded = micros !== undefined && successPercent !== 0;
-        this.#stage.asked?.({ id: `as-good-as-before/${kind}`, ...(!hasSucceeded && { missing }) });
+        this.#stage.asked({ id: `as-good-as-before/${kind}`, ...(!hasSucceeded && { missing }) });
         if (hasSucceeded) this.#kindsBefore.set(kind, worstFigures({ micros }, this.#kindsBefore.get(kind) ?? {}));
       }
     }
-    restore?.();
-    if (isEmpty(worst)) this.#stage.judged?.(CHECK, NO_CALLS);
-    else if (worst.successPercent === 0) this.#stage.judged?.(CHECK, NOTHING_TO_COMPARE);
+    restore();
+    if (isEmpty(worst)) this.#stage.judged(CHECK, NO_CALLS);
+    else if (worst.successPercent === 0) this.#stage.judged(CHECK, NOTHING_TO_COMPARE);
     else this.#before = worst;
   }
 
@@ -88,7 +88,7 @@ export class Probe {
     if (before === undefined) return;
     const { name, margins, recoveryMicros } = this.#design;
     const limits = limitsAfter(before, margins);
-    const restore = this.#stage.evenOutNetwork?.();
+    const restore = this.#stage.evenOutNetwork();
     const untilMicros = clock.monotonicMicros() + recoveryMicros;
     const kindMargins = { micros: margins.micros ?? 0 };
     /** The kinds that have been too slow in every round so far. */
@@ -110,8 +110,8 @@ export class Probe {
         }
       }
       if (isLast || (after !== undefined && slow.size === 0 && exceededFigure(after, limits) === undefined)) {
-        restore?.();
-        this.#stage.judged?.(CHECK, after === undefined ? NO_CALLS : undefined);
+        restore();
+        this.#stage.judged(CHECK, after === undefined ? NO_CALLS : undefined);
         if (after === undefined) return;
         const when = typeof occasion === 'string' ? occasion : occasion();
         tracer.emit({ type: 'fitness.measured', probe: name, when, before, after, limits } satisfies MeasurementEvent);

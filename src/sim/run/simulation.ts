@@ -90,7 +90,7 @@ export class Simulation<Parts> {
   #verdict: ResultInput['ended'];
 
   constructor(run: Case, options: SimulateOptions<Parts> & Watching & Tracking) {
-    const { scenario } = options;
+    const scenario: RunnableScenario<Parts> = options.scenario;
     if (run.scenario !== scenario.id) throw new RangeError(`the case is for scenario '${run.scenario}', not '${scenario.id}'`);
     checkInput(run, scenario, options.faults);
     this.#case = run;
@@ -346,7 +346,7 @@ export class Simulation<Parts> {
       return learning.learned(await audit.baseline(this.#scenario.convergenceMicros, goOn));
     }
     const ofFaults = [...askedFaults(this.#case, this.#hasFaultActed()), ...askedTargets(this.#case, this.#plan.awake())];
-    for (const asked of [...ofFaults, ...this.#deployer.asked()]) this.#stage.asked?.(asked);
+    for (const asked of [...ofFaults, ...this.#deployer.asked()]) this.#stage.asked(asked);
     if (this.#case.rollout !== undefined) this.#judged('rollout', this.#deployer.whyUnchecked());
     const { caveats, failure } = audit.judge(baseline, this.#plan.hasFired || this.#deployer.hasRestartedHosts);
     for (const caveat of caveats) this.#stage.caveat(caveat);

@@ -89,7 +89,7 @@ export class WorkloadRun<Name extends GuaranteeName> {
     this.#roles = roles;
     this.#settings = settings;
     this.#planned = running.stage.workload.operations as readonly PlannedOperation[];
-    this.#calmErrors = new CalmErrors(settings.mayThrow, () => running.stage.isDisturbed?.() === true || this.#hasAllowedCrash());
+    this.#calmErrors = new CalmErrors(settings.mayThrow, () => running.stage.isDisturbed() || this.#hasAllowedCrash());
     this.#recorder = new Recorder({
       nodes: system.nodes,
       timeoutMs: settings.operationTimeoutMs,
@@ -107,7 +107,7 @@ export class WorkloadRun<Name extends GuaranteeName> {
       invocations: () => this.#recorder.history?.invocations ?? [],
       history: () => ({
         invocations: this.#recorder.history?.invocations ?? [],
-        clockErrorMs: (running.stage.clockSpreadMicros?.() ?? 0) / 1_000,
+        clockErrorMs: running.stage.clockSpreadMicros() / 1_000,
         nodeOf: this.#nodeOf,
       }),
       now: () => running.sim.now(),
@@ -142,7 +142,7 @@ export class WorkloadRun<Name extends GuaranteeName> {
     this.#checkWeakHistory();
     if (this.#guarantee.sharesWork === true && this.#settings.workers === undefined) stage.caveat(HIDDEN_WORKERS);
     const whyUndecided = this.#session.whyUndecided?.();
-    stage.judged?.('guarantee', whyUndecided && undecidedCheck(this.#settings.guarantee, whyUndecided));
+    stage.judged('guarantee', whyUndecided && undecidedCheck(this.#settings.guarantee, whyUndecided));
   }
 
   /** Whether a server that may crash has been down since the nodes were ready. */
