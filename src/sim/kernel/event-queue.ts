@@ -24,6 +24,7 @@ export const queuedEvent = (
   priority: -1,
   delayed: false,
   isUnreferenced: false,
+  streak: 0,
   deadline: undefined,
   askedMicros: 0,
   phase: 'poll',

@@ -26,6 +26,8 @@ export type { Ending, KernelOptions };
 /** Names the events that end a process when nothing is left to wait for. */
 const IDLE = 'idle';
 const IDLE_LOOK_MICROS: Micros = 100_000;
+/** The shortest timer of Node. */
+const WAIT_MICROS_MIN: Micros = 1_000;
 const INERT: Scheduled = { cancel: () => {} };
 /** Number of events between two returns to the host's event loop, which handles signals and messages during long runs. */
 const EVENTS_PER_TURN = 20_000;
@@ -47,6 +49,8 @@ export class Kernel implements Host {
   cause = -1;
   /** Whether the running event follows from an unreferenced timer of a function that has returned. Node would not have waited for it. */
   isUnreferenced = false;
+  /** How many events have led to the running one since a program last waited for a timer. */
+  streak = 0;
   /** The calendar raises it. */
   simMicrosMax: Micros;
 
@@ -148,6 +152,7 @@ export class Kernel implements Host {
     const event = this.#schedule(this.#now + micros + this.lead(), owner, 'timer', callback);
     if (event === undefined) return INERT;
     event.deadline = deadline;
+    if (askedMicros >= WAIT_MICROS_MIN) event.streak = 0;
     if (this.steps !== undefined) event.askedMicros = askedMicros;
     return event;
   }
@@ -428,6 +433,7 @@ export class Kernel implements Host {
       this.#hash.step(this.#now, event.sequence);
       this.cause = event.cause;
       this.isUnreferenced = event.isUnreferenced;
+      this.streak = event.streak;
       this.current = process;
       this.calls?.enters?.(event, this.#now);
       if (this.#onProgress !== undefined) {
@@ -535,6 +541,7 @@ export class Kernel implements Host {
     if (owner !== undefined && !owner.alive) return undefined;
     const event = queuedEvent(at, ++this.#sequence, owner, what, this.cause, callback, this);
     event.isUnreferenced = this.isUnreferenced;
+    event.streak = this.streak + 1;
     if (this.calls !== undefined && owner !== undefined && owner === this.current) this.calls.scheduled(event);
     if (this.#explorer !== undefined) this.#explorer.scheduled(event, this.#now, line);
     if (at <= this.#now) this.#ready.push(event);

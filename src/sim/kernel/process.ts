@@ -141,6 +141,8 @@ export interface QueuedEvent {
   delayed: boolean;
   /** See `Kernel.isUnreferenced`. */
   isUnreferenced: boolean;
+  /** See `Kernel.streak`. */
+  streak: number;
   /** Of a timer: the `runningMicros` of its owner's clock before which it must not fire. */
   deadline: Micros | undefined;
   /** Of a timer whose step has not been announced yet: the time that the program asked for. Otherwise 0. */

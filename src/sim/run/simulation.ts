@@ -1,4 +1,5 @@
 /** Assembles the parts of one run, runs its phases under the guard, and collects its result. */
+import { SpinWatch, STREAK_MIN } from '../trace/spin-watch.js';
 import { withoutAbsences } from '../../core/absence-kinds.js';
 import type { GoalPredicate, RunnableScenario, Stage } from '../../core/scenario.js';
 import type { Micros, NodeId, Platform, Random } from '../../core/ports.js';
@@ -48,6 +49,13 @@ import { Deployer, idleRollout, versionsRunBy } from '../hosts/deployer.js';
 import { listenForRejectedInput, type Switches } from '../../core/options.js';
 
 export class Simulation<Parts> {
+  readonly #spins = new SpinWatch(
+    (caveat) => this.#stage.caveat(caveat),
+    (reason) => {
+      this.#decide('hang', reason);
+      this.#kernel.stop();
+    },
+  );
   readonly #case: Case;
   readonly #scenario: RunnableScenario<Parts>;
   readonly #mode: ScenarioMode;
@@ -435,6 +443,7 @@ export class Simulation<Parts> {
     this.#goals.observe(event);
     this.#calendar.notify(event);
     if (this.#mode.learnsGoals) this.#learn(event);
+    if (this.#kernel.streak >= STREAK_MIN && this.#mode.isDiscovered) this.#spins.observe(event);
     this.#judge(event);
     if (this.#isEndedByViolation() || this.#options.endsAt?.(event) === true) this.#kernel.stop();
   }
