@@ -3,7 +3,7 @@
  * nonces and padding come from OpenSSL's own generator, which cannot be seeded, so both modes refuse them unless an environment makes them.
  */
 import { wallMillis } from './dates.js';
-import { builtin, classPrototype, eachRule, globalObject, prototypeOf, type Rule, rules, type Serve } from './gate.js';
+import { builtin, classPrototype, eachRule, framesBelow, globalObject, prototypeOf, type Rule, rules, type Serve } from './gate.js';
 import type { Section } from './swap.js';
 import { asyncContext } from './timers.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
@@ -170,12 +170,30 @@ function spanOf(target: unknown, offset: unknown, size: unknown): Span | undefin
   return isView ? { buffer: target.buffer, offset: target.byteOffset + start, length } : { buffer: target, offset: start, length };
 }
 
+const MASK_POOL_BYTES = 8_192;
+const MASK_BYTE = 0x5a;
+const FRAMES_TO_CALLER = 8;
+/** As Node or a test runner loads it. A program that is started as a module has a copy with another name. */
+const SHARED_WS = /[\\/]node_modules[\\/]ws[\\/]lib[\\/]sender\.js$/;
+
+/**
+ * The package ws keeps the masks of its frames in a pool, which outlives a run if tests share that module. A mask changes only the bytes on
+ * the wire, so all get the same one.
+ */
+function isPoolOfMasks({ length }: Span): boolean {
+  return (
+    length === MASK_POOL_BYTES && framesBelow(isPoolOfMasks, FRAMES_TO_CALLER).some((frame) => SHARED_WS.test(frame.getFileName() ?? ''))
+  );
+}
+
 const randomFillSync = served(
   'crypto.randomFillSync',
   BYTES,
   ({ ambient, args: [target, offset, size] }) => {
     const span = spanOf(target, offset, size);
-    if (span !== undefined) fill(ambient, span.buffer, span.offset, span.length);
+    if (span === undefined) return target;
+    if (isPoolOfMasks(span)) new Uint8Array(span.buffer, span.offset, span.length).fill(MASK_BYTE);
+    else fill(ambient, span.buffer, span.offset, span.length);
     return target;
   },
   ([target, offset, size]) => spanOf(target, offset, size) === undefined,
