@@ -15,7 +15,7 @@ import { sourceFiles } from '../cases/simulation-files.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
 import { unwritten } from '../files/write-whole.js';
 
-const FILE = 'inputs.jsonl';
+export const INPUTS_FILE = 'inputs.jsonl';
 /** Enough to notice a change. The directory of a storm is shared, and values may be secrets. */
 const DIGEST_LENGTH = 8;
 /** Compilers, Node and the checker of specs read these without telling. */
@@ -53,7 +53,7 @@ export class InputRecord {
   readonly #entries = new Map<string, string>();
 
   constructor(directory: string, project: string) {
-    this.#path = join(directory, FILE);
+    this.#path = join(directory, INPUTS_FILE);
     this.#project = project;
   }
 

@@ -15,7 +15,7 @@ export interface AskedCase {
 }
 
 /** Throws UsageError for a part that the project does not have, and for options that contradict each other. */
-export function drawAsked({ seed, options, past }: AskedCase, project: Project): Case {
+export function drawAsked({ seed, options, past }: Omit<AskedCase, 'project'>, project: Project): Case {
   const { faults, bugs } = project.catalogue;
   const scenario = scenarioFor(seed, project);
   const { only, profile, bug } = options;

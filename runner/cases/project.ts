@@ -23,7 +23,7 @@ import type { Seed } from '../../src/core/run.js';
 export interface Project {
   readonly catalogue: Catalogue;
   /** Worker options: `catalogueUrl` is the module that exports the catalogue, for threads. */
-  readonly workers: { readonly catalogueUrl: URL };
+  readonly workers: { readonly catalogueUrl: URL; readonly hangTimeoutMs?: number };
   /** The named scenarios, or the default. */
   readonly scenarios: readonly Scenario[];
   /** Set if nothing names a scenario, and the project has none. A seed then chooses one of these instead of the default. */

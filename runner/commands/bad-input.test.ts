@@ -103,7 +103,10 @@ test.each([
   [['broken.json'], /^kelpie-dst: 'broken.json' is not JSON/],
   [['2', '--runs', '0'], /--runs/],
   [['2', '--scenario', 'kelpie-clustre'], /did you mean 'kelpie-cluster'/],
-  [['found/some.json', '--bug', 'racy-claim'], /--scenario and --bug cannot be used with the file/],
+  [['found/some.json', '--bug', 'racy-claim'], /--bug cannot be used with the file/],
+  [['found/some.json', '--profile', 'all'], /--profile cannot be used with the file/],
+  [['2', '--seed', '3'], /got both '2' and --seed 3/],
+  [[], /shrink needs a case file/],
 ])('shrink %j', async (args, message) => expect(await rejectionOf('shrink', ...args)).toMatch(message));
 
 test.each([

@@ -32,14 +32,14 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
   },
   replay: {
     task: 'Reproduce',
-    command: 'replay <what>',
+    command: 'replay [what]',
     summary: 'Run a saved failure again',
     describe: 'Run a saved failure again, and say whether it is still there',
     load: async () => (await import('./replay.js')).replayCommand,
   },
   shrink: {
     task: 'Reproduce',
-    command: 'shrink <what>',
+    command: 'shrink [what]',
     summary: 'Find the smallest case that still fails',
     describe: 'Find the smallest case that still fails',
     load: async () => (await import('./shrink.js')).shrinkCommand,

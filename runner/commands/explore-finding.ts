@@ -11,6 +11,7 @@ import { type CaseVerdict, expectedOf } from '../runs/case-verdict.js';
 import { runCase } from '../runs/run-case.js';
 import { specStateOf } from '../spec-checking/spec-state.js';
 import { wantsColour } from './flags.js';
+import { refuseForeign } from '../files/foreign-files.js';
 
 const PRINT_EVERY_MS = 2_000;
 
@@ -25,7 +26,12 @@ export function progressPrinter(quiet: boolean): (line: () => string) => void {
   };
 }
 
-export const findingPathOf = ({ scenario, bug }: Case): string => `${bug === undefined ? scenario : `${scenario}-${bug}`}.explored.json`;
+/** The file for a case without `--out`. Throws UsageError if it is another one. */
+export function findingPathOf({ scenario, bug }: Case): string {
+  const path = `${bug === undefined ? scenario : `${scenario}-${bug}`}.explored.json`;
+  refuseForeign(path);
+  return path;
+}
 
 interface Kept {
   readonly outcome?: RunReportInput;

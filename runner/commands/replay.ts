@@ -11,21 +11,22 @@ import { type Recording, recordSavedFailure } from './replay/recording.js';
 import { printInterrupted, printReport, writePage } from './replay/report.js';
 import { requestOf } from './replay/request.js';
 import { checkAndExplain, type Explained, judge, runAgain } from './replay/reruns.js';
+import { withWhat } from './seed-case.js';
 import { exitCodeOf } from './tlc-flags.js';
 import { exitCodeBeside } from '../runs/logged-run.js';
 
-export const replayCommand: Command<ReplayArguments> = {
+export const replayCommand: Command<Omit<ReplayArguments, 'what'> & { readonly what: string | undefined }> = {
   flags: REPLAY_FLAGS,
   help: REPLAY_HELP,
   builder: (yargs) =>
     yargs
       .positional('what', {
         type: 'string',
-        demandOption: true,
         describe: "A case file of 'storm --out', or a seed (then it runs twice, and must do the same)",
       })
       .options(REPLAY_FLAGS),
-  handler: async (args) => {
+  handler: async (given) => {
+    const args = withWhat('replay', given, REPLAY_HELP);
     const early = new EarlyReport(args.json || args.debug);
     process.exitCode = await interruptible((signal) => replay(args, signal, early)).finally(() => early.end());
   },

@@ -1,46 +1,52 @@
 /** Draws the case of a seed for `shrink` and `replay`, which take a seed or a file. */
 import type { Case } from '../../src/core/run.js';
-import { find } from '../cases/catalogue.js';
-import { type Project, scenarioFor } from '../cases/project.js';
-import { isModulePath } from '../cases/bundle.js';
-import { draw } from '../cases/draw.js';
-import { once, PAST_FLAG } from './flags.js';
-import { parseSeed } from '../cases/seed.js';
 import { UsageError } from '../../src/core/usage-error.js';
-import { flagWords } from '../../reports/shell-command.js';
+import { drawAsked } from '../cases/asked-case.js';
+import { isModulePath } from '../cases/bundle.js';
+import type { Project } from '../cases/project.js';
+import { parseSeed } from '../cases/seed.js';
+import { CASE_FLAGS, type CaseArguments, drawOptionsOf, drawWordsOf, hangTimeoutMsOf } from './case-flags.js';
+import type { Help } from './command.js';
+import { once } from './flags.js';
 
 export const SEED_CASE_FLAGS = {
-  scenario: {
-    type: 'string',
-    describe:
-      "A file that exports a simulation, or the id of a scenario; by default, the project's only simulation, or the seed chooses one of Kelpie's",
-    coerce: once('scenario'),
-  },
-  bug: { type: 'string', describe: "Known bug to run the seed with; 'list bugs' shows them", coerce: once('bug') },
-  past: PAST_FLAG,
+  ...CASE_FLAGS,
+  seed: { type: 'string', describe: "The seed as 'run' takes it, in place of the first argument", coerce: once('seed') },
 } as const;
 
-interface SeedCaseArguments {
-  readonly scenario: string | undefined;
-  readonly bug: string | undefined;
+export const SEED_FLAG_NAMES = ['seed', 'scenario', 'bug', 'fault', 'profile', 'sim-time', 'strategy'] as const;
+
+interface Given {
+  readonly what?: string | undefined;
+  readonly seed?: string | undefined;
 }
 
-export function seedCase(text: string, { bug }: Pick<SeedCaseArguments, 'bug'>, project: Project): Case {
-  const { catalogue } = project;
-  const seed = parseSeed(text);
-  const scenario = scenarioFor(seed, project);
-  const bugId = bug === undefined ? undefined : find('bug', catalogue.bugs, bug).id;
-  return draw(seed, scenario, { faults: catalogue.faults, ...(bugId === undefined ? {} : { bug: bugId }) });
+/** The arguments with the file or the seed as `what`. Throws UsageError unless there is exactly one. */
+export function withWhat<Arguments extends Given>(
+  command: string,
+  args: Arguments,
+  { needs, examples }: Pick<Help, 'needs' | 'examples'>,
+): Arguments & { readonly what: string } {
+  const { what, seed } = args;
+  if (what !== undefined && seed !== undefined)
+    throw new UsageError(`${command} got both '${what}' and --seed ${seed}; leave one of them out`);
+  if (seed !== undefined) return { ...args, what: String(parseSeed(seed)) };
+  if (what === undefined) throw new UsageError(`${command} needs ${needs}\nFor example: kelpie-dst ${examples[0]?.[0]}`);
+  return { ...args, what };
 }
+
+export const seedCase = (text: string, args: CaseArguments, project: Project): Case =>
+  drawAsked({ seed: parseSeed(text), options: drawOptionsOf(args) }, project);
 
 /** Throws UsageError when flags that describe a seed come with a file. */
-export function refuseSeedFlags(path: string, { scenario, bug }: SeedCaseArguments): void {
-  if ((scenario === undefined || isModulePath(scenario)) && bug === undefined) return;
-  throw new UsageError(`--scenario and --bug cannot be used with the file '${path}', which contains both; leave them out`);
+export function refuseSeedFlags(path: string, args: CaseArguments): void {
+  const [flag] = args.scenario === undefined || isModulePath(args.scenario) ? drawWordsOf(args) : ['--scenario'];
+  if (flag !== undefined)
+    throw new UsageError(`${flag} cannot be used with the file '${path}', which contains its whole case; leave it out`);
 }
 
-/** The flags that a command needs to draw this case again from its seed. */
-export const seedFlagsOf = ({ scenario, seed, bug }: Case, project: Pick<Project, 'flagsOf'>): readonly string[] => [
-  ...project.flagsOf(scenario, seed),
-  ...flagWords('bug', bug),
-];
+/** The project, with `--hang-timeout` for all of its runs. */
+export const withHangTimeout = (project: Project, args: CaseArguments): Project => ({
+  ...project,
+  workers: { ...project.workers, hangTimeoutMs: hangTimeoutMsOf(args) },
+});

@@ -4,20 +4,19 @@ import { CasePool } from '../runs/case-pool.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import type { Command } from './command.js';
 import { interruptible } from '../signals/interrupt.js';
+import { withWhat } from './seed-case.js';
 import { SHRINK_FLAGS, SHRINK_HELP, type ShrinkArguments } from './shrink/flags.js';
 import { report, save } from './shrink/report.js';
 import { requestOf } from './shrink/request.js';
 import { confirmFailure, explainSmallest, findSmallest, recordSmallest } from './shrink/search.js';
 
-export const shrinkCommand: Command<ShrinkArguments> = {
+export const shrinkCommand: Command<Omit<ShrinkArguments, 'what'> & { readonly what: string | undefined }> = {
   flags: SHRINK_FLAGS,
   help: SHRINK_HELP,
   builder: (yargs) =>
-    yargs
-      .positional('what', { type: 'string', demandOption: true, describe: "A case file of 'storm --out', or a seed that fails" })
-      .options(SHRINK_FLAGS),
+    yargs.positional('what', { type: 'string', describe: "A case file of 'storm --out', or a seed that fails" }).options(SHRINK_FLAGS),
   handler: async (args) => {
-    process.exitCode = await interruptible((signal) => shrinkWhat(args, signal));
+    process.exitCode = await interruptible((signal) => shrinkWhat(withWhat('shrink', args, SHRINK_HELP), signal));
   },
 };
 

@@ -37,6 +37,7 @@ import type { Invariant } from '../../src/core/invariant.js';
 import { TraceSecrets } from '../spec-checking/traces/trace-secrets.js';
 import { onlyJudgedEvents } from '../spec-checking/traces/judged-events.js';
 import type { Scenario } from '../../src/core/scenario.js';
+import { refuseForeign } from '../files/foreign-files.js';
 
 const TRACE_FLAGS = {
   scenario: {
@@ -359,6 +360,8 @@ async function checked<T>(work: Promise<T>): Promise<T> {
 }
 
 async function write(folder: string, { module, source, config, others = [] }: Model): Promise<void> {
+  // A config has no mark, and belongs to the module beside it.
+  refuseForeign(join(folder, `${module}.${existsSync(join(folder, `${module}.tla`)) ? 'tla' : 'cfg'}`));
   try {
     await mkdir(folder, { recursive: true });
     await writeWhole(join(folder, `${module}.tla`), source);

@@ -35,8 +35,8 @@ export class WatchedPool {
   readonly workers: number;
   readonly hangTimeoutMs: number;
   readonly heapMbMax: number;
-  /** For each order that a signal has ended: in which of its runs it was, from 0. */
-  readonly cutOff = new WeakMap<object, number>();
+  /** The orders that a signal has ended while a thread had them. */
+  readonly cutOff = new WeakSet<object>();
   readonly #signal: AbortSignal | undefined;
   readonly #kept: KeptThread | undefined;
   readonly #tuning: Tuning | undefined;
@@ -123,7 +123,7 @@ export class WatchedPool {
           : this.#threads().run(whole, { filename: worker.href, signal: ending.signal });
       return { kind: 'answered', answer: (await answering) as Answer };
     } catch (error) {
-      if (signal?.aborted === true) this.cutOff.set(order, Math.max(0, batchProgress.read().nth));
+      if (signal?.aborted === true) this.cutOff.add(order);
       signal?.throwIfAborted();
       if (isServerError(error)) throw serverError(error.message);
       const { nth, exited, events } = batchProgress.read();

@@ -9,6 +9,7 @@ import type { SeedResult } from '../storm/seed-result.js';
 import { pathWord, toolCommand } from '../../../reports/shell-command.js';
 import { moduleFor } from '../../cases/case-module.js';
 import { unwritten } from '../../files/write-whole.js';
+import { refuseForeign } from '../../files/foreign-files.js';
 
 const pathOf = (folder: string, scenario: string, seed: Seed): string =>
   join(folder, 'guided', `${encodeURIComponent(scenario)}-${seed}.json`);
@@ -24,6 +25,7 @@ export async function saveGuidedFailures(
   for (const { case: run, signature, ...result } of results) {
     if (run === undefined || signature === null) continue;
     const path = pathOf(folder, result.scenario, result.seed);
+    refuseForeign(path);
     await mkdir(dirname(path), { recursive: true }).catch((error: unknown) => {
       throw unwritten(path, 'case', error);
     });

@@ -19,6 +19,7 @@ import type { Runs } from './running/runs.js';
 import type { Explorer, SearchProgress } from './search/explorer.js';
 import { LaterErrors } from '../../files/later-errors.js';
 import { exact } from '../../../src/core/secrets/exact-text.js';
+import { isForeign, refuseForeign } from '../../files/foreign-files.js';
 
 const ID_LENGTH_MAX = 120;
 const REASON_FOR_ALL = 'accepted with --accept-all, and not yet reviewed';
@@ -59,8 +60,9 @@ export function casePathOf(id: string, { file, out }: Pick<ReportingOptions, 'fi
   const stem = file.replace(/^.*[\\/]|(?:\.races)?\.\w+$/g, '');
   const name = masked(id).replace(/[^\w.-]+/g, '-');
   const path = join(out, `${stem}-${name.slice(0, ID_LENGTH_MAX)}.json`);
-  const isTaken = taken.some((other) => other.toLowerCase() === path.toLowerCase());
-  return exact(isTaken ? path.replace(/\.json$/, `-${taken.length}.json`) : path);
+  const isTaken = (one: string): boolean => isForeign(one) || taken.some((other) => other.toLowerCase() === one.toLowerCase());
+  const free = (one: string): string => (isTaken(one) ? free(one.replace(/\.json$/, `-${taken.length}.json`)) : one);
+  return exact(free(path));
 }
 
 /** Throws UsageError. */
@@ -70,9 +72,11 @@ export async function makeDirectory(out: string): Promise<void> {
   });
 }
 
+const reportPaths = (out: string): readonly [json: string, junit: string] => [join(out, 'report.json'), join(out, 'junit.xml')];
+
 export async function writeReport(out: string, report: RacesReport): Promise<void> {
-  const json = join(out, 'report.json');
-  const junit = join(out, 'junit.xml');
+  const [json, junit] = reportPaths(out);
+  refuseForeign(json, junit);
   try {
     await writeResult(json, 'report', jsonDocument(report));
     await writeResult(junit, 'report', racesJunit(maskedData(report)));
@@ -96,8 +100,9 @@ export class Reporting {
     this.#options = options;
   }
 
-  /** Throws UsageError for a wrong file of accepted findings, or a directory that cannot be made. */
+  /** Throws UsageError for a wrong file of accepted findings, or a directory that cannot be made or has another report. */
   static async open(options: ReportingOptions): Promise<Reporting> {
+    refuseForeign(...reportPaths(options.out));
     const accepted = await readAccepted(acceptedPathOf(options.file));
     const reporting = new Reporting(options, accepted);
     await reporting.writes.attemptFirst(makeDirectory(options.out));

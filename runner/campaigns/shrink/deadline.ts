@@ -1,4 +1,4 @@
-/** The flag `--budget` of `shrink`: when it is over, the runs under way are ended. */
+/** The flag `--budget` of `shrink` and `storm`: when it is over, the runs under way are ended. */
 import { TIMER_MILLIS_MAX } from '../../../src/core/time.js';
 
 /** A pool that rejects a run with it ends shrinking as a bound does. */

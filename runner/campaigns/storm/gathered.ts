@@ -1,5 +1,6 @@
 /** Collects the results of a storm from this machine, from others, and from its folder. Each run counts once, however often it arrives. */
 import type { StormReport } from '../../../reports/storm-report.js';
+import { UsageError } from '../../../src/core/usage-error.js';
 import type { Visits } from '../../spec-checking/conformance/visits.js';
 import type { SeedResult } from './seed-result.js';
 import type { Store } from './store.js';
@@ -43,6 +44,16 @@ export class Gathered {
       for (const { position } of results) if (!this.#machineOf.has(position)) this.#machineOf.set(position, machine);
     }
     if (newResults.length + newVisits.length > 0) this.#store?.append(newResults, newVisits);
+  }
+
+  /** Only stores it, for the case that the storm is killed before its final result. */
+  keepUnconfirmed(failure: SeedResult): void {
+    try {
+      this.#store?.appendUnconfirmed(failure);
+    } catch (error) {
+      // The final result meets the full disk too, and is counted first.
+      if (!(error instanceof UsageError)) throw error;
+    }
   }
 
   /** Whether the other machines know the result of this position. */

@@ -3,12 +3,13 @@
  * worker, and the rest of its batch is run again. So the verdict of a run never depends on the other runs of its worker.
  */
 import { UsageError } from '../../../src/core/usage-error.js';
-import { type PackedVisits, VisitCounts } from '../../spec-checking/conformance/visits.js';
-import type { SpecSteps } from '../../spec-checking/follow/follow.js';
+import { VisitCounts } from '../../spec-checking/conformance/visits.js';
+import { OutOfTime } from '../shrink/deadline.js';
+import { type FinishedRun, FinishedRuns } from './finished-runs.js';
 import { runCase } from '../../runs/run-case.js';
 import { DeterminismCheck } from '../determinism/determinism-check.js';
 import type { Signal } from '../guided/signal.js';
-import { type Attempt, WatchedPool } from '../../runs/watched-pool.js';
+import { WatchedPool } from '../../runs/watched-pool.js';
 import { type Batch, batchSize, type BatchSource, CountedBatches } from './batches.js';
 import { caseAt, isSampled, type Plan, runAt, runsOf } from './plan.js';
 import { afterCheck, resultOf, type SeedResult } from './seed-result.js';
@@ -16,14 +17,6 @@ import { TlcQueue } from './tlc-queue.js';
 import type { BatchAnswer, BatchOrder } from './storm-worker.js';
 import type { StormOptions, Stopped } from './storm-options.js';
 import { adoptInputs } from '../../../src/node/real-inputs.js';
-
-/** Results of some runs of a batch, before their determinism checks. */
-interface Ran {
-  readonly results: readonly SeedResult[];
-  readonly visits: readonly PackedVisits[];
-  readonly signals?: ReadonlyMap<number, Signal>;
-  readonly steps?: ReadonlyMap<number, readonly SpecSteps[]>;
-}
 
 /** A batch of which no more runs begin. */
 interface Played {
@@ -35,6 +28,9 @@ interface Played {
   /** Why a run could not be done. */
   readonly failure?: { readonly error: unknown };
 }
+
+/** A thread returns after this wall time, so that the storm can stop between its runs. */
+const ORDER_MS_MAX = 1_000;
 
 const WORKER = new URL('storm-worker.js', import.meta.url);
 
@@ -60,7 +56,6 @@ class PlanRunner {
   readonly #determinismCheck: DeterminismCheck;
   readonly #tlc: TlcQueue;
   readonly #reported = new VisitCounts();
-  readonly #begunMs = performance.now();
   #stopped: Stopped | undefined;
   #broken = false;
   /** The first delivery that failed. No results are delivered after it. */
@@ -115,53 +110,70 @@ class PlanRunner {
       this.#broken = true;
       await finishing.catch(() => undefined);
       if (this.#options.signal?.aborted !== true) throw error;
-      this.#stopped = 'interrupted';
+      this.#noteAbort();
     }
   }
 
   async #take(): Promise<Batch | undefined> {
     if (this.#broken) return undefined;
-    if (this.#options.signal?.aborted === true) this.#stopped = 'interrupted';
     return this.#source.take(() => this.#mayBegin());
+  }
+
+  #noteAbort(): void {
+    const { signal } = this.#options;
+    if (signal?.aborted !== true) return;
+    if (signal.reason instanceof OutOfTime) this.#stopped ??= 'budget';
+    else this.#stopped = 'interrupted';
   }
 
   /** Call it only when runs are left: a storm that has done all of them was not stopped. */
   #mayBegin(): boolean {
-    const { budgetMs } = this.#options;
-    if (budgetMs !== undefined && performance.now() - this.#begunMs >= budgetMs) this.#stopped ??= 'budget';
+    this.#noteAbort();
+    if (this.#msLeft() <= 0) this.#stopped ??= 'budget';
     return this.#stopped === undefined && !this.#broken;
+  }
+
+  #msLeft(): number {
+    return this.#options.msLeft?.() ?? Number.POSITIVE_INFINITY;
   }
 
   /** Runs a batch until it is done or the storm stops, and delivers results as they arrive. Never rejects. */
   async #play(batch: Batch): Promise<Played> {
     const deliveries: Promise<void>[] = [];
     const signals = new Map<number, Signal>();
-    let left = batch.positions;
+    const left = new Set(batch.positions);
+    const take = (runs: readonly FinishedRun[]): void => {
+      for (const { result, signal, inputs } of runs) {
+        left.delete(result.position);
+        if (signal !== undefined) signals.set(result.position, signal);
+        if (inputs !== undefined) adoptInputs(inputs);
+      }
+      for (const group of this.#groupsOf(runs)) deliveries.push(this.#startDelivery(batch, group));
+    };
     try {
-      do {
-        const ran = await this.#tlc.during(this.#runSome(left, batch.cases));
-        const delivery = this.#failedDelivery ?? this.#deliver(batch, ran);
-        // `#finish` throws the error.
-        delivery.catch(() => {
-          this.#broken = true;
-          this.#failedDelivery ??= delivery;
-        });
-        deliveries.push(delivery);
-        for (const [position, signal] of ran.signals ?? []) signals.set(position, signal);
-        left = left.filter((position) => !ran.results.some((result) => result.position === position));
-      } while (left.length > 0 && this.#mayBegin());
-      return { deliveries, signals, isWhole: left.length === 0 };
+      do await this.#tlc.during(this.#runSome(left, batch.cases, take));
+      while (left.size > 0 && this.#mayBegin());
+      return { deliveries, signals, isWhole: left.size === 0 };
     } catch (error) {
       this.#broken = true;
       return { deliveries, signals, isWhole: false, failure: { error } };
     }
   }
 
-  /** Has at least one result. */
-  async #runSome(positions: readonly number[], cases: Batch['cases']): Promise<Ran> {
-    const outcome = await this.#attempt(positions, cases);
-    if (outcome.kind === 'answered') return outcome.answer;
-    const culprit = positions[outcome.nth] as number; // `nth` counts the runs of this order
+  /** Takes at least one run. @param left shrinks with each run that is taken. */
+  async #runSome(left: ReadonlySet<number>, cases: Batch['cases'], take: (runs: readonly FinishedRun[]) => void): Promise<void> {
+    const positions = [...left];
+    const finished = new FinishedRuns(take);
+    const order = this.#orderOf(positions, cases, finished.channelName);
+    const attempt = await this.#pool
+      .run<BatchOrder, BatchAnswer>(WORKER, order)
+      .finally(() => finished.close())
+      .catch((error: unknown) => {
+        throw this.#cutOff(this.#pool.cutOff.has(order) ? [...left][0] : undefined, cases, error);
+      });
+    if (attempt.kind === 'answered') return this.#takeAnswer(attempt.answer);
+    const culprit = positions[attempt.nth] as number; // `nth` counts the runs of this order
+    if (!left.has(culprit)) return;
     const { run } = await runCase(cases?.get(culprit) ?? caseAt(this.#plan, culprit, this.#options.catalogue), {
       hangTimeoutMs: this.#pool.hangTimeoutMs,
       heapMbMax: this.#pool.heapMbMax,
@@ -170,7 +182,25 @@ class PlanRunner {
     }).catch((error: unknown) => {
       throw this.#cutOff(culprit, cases, error);
     });
-    return { results: [resultOf(run, culprit, this.#options.catalogue)], visits: [] };
+    take([{ result: resultOf(run, culprit, this.#options.catalogue), visits: [] }]);
+  }
+
+  #orderOf(positions: readonly number[], cases: Batch['cases'], channelName: string): Omit<BatchOrder, 'batchProgress'> {
+    return {
+      plan: this.#plan,
+      positions,
+      cases,
+      catalogueUrl: this.#catalogueUrl.href,
+      countsCode: this.#options.onCodeCounts !== undefined,
+      tlc: this.#options.tlc === true,
+      channelName,
+      forMs: Math.min(ORDER_MS_MAX, this.#msLeft()),
+    };
+  }
+
+  #takeAnswer(answer: BatchAnswer): void {
+    if (answer.kind === 'refused') throw new UsageError(answer.reason);
+    if (answer.codeCounts !== undefined) this.#options.onCodeCounts?.(answer.codeCounts);
   }
 
   /** Returns the error. */
@@ -180,15 +210,50 @@ class PlanRunner {
     return error;
   }
 
-  async #deliver(batch: Batch, ran: Ran): Promise<void> {
-    const final = async (result: SeedResult): Promise<SeedResult> => {
-      const [checked, judged] = await Promise.all([this.#checked(result), this.#tlc.judge(result, ran.steps?.get(result.position))]);
-      return checked.verdict === 'nondeterminism' ? checked : { ...judged, twin: checked.twin };
-    };
-    const results = await Promise.all(ran.results.map((result) => final(this.#withCase(result, batch))));
-    const { failFast = false, isNew = () => true } = this.#options;
+  /** Runs that wait for a further check must not hold back the others. */
+  #groupsOf(runs: readonly FinishedRun[]): readonly (readonly FinishedRun[])[] {
+    const repeated = runs.filter(({ result }) => this.#isRepeated(result));
+    const others = runs.filter((run) => !repeated.includes(run));
+    const groups = [others.filter(({ steps }) => steps === undefined), others.filter(({ steps }) => steps !== undefined)];
+    return [...groups.filter((group) => group.length > 0), ...repeated.map((run) => [run])];
+  }
+
+  #startDelivery(batch: Batch, runs: readonly FinishedRun[]): Promise<void> {
+    const delivery = this.#failedDelivery ?? this.#deliver(batch, runs);
+    // `#finish` throws the error.
+    delivery.catch(() => {
+      this.#broken = true;
+      if (this.#options.signal?.aborted !== true) this.#failedDelivery ??= delivery;
+    });
+    return delivery;
+  }
+
+  async #deliver(batch: Batch, runs: readonly FinishedRun[]): Promise<void> {
+    const finals = await Promise.all(runs.map(({ result, steps }) => this.#final(this.#withCase(result, batch), steps)));
+    const results = finals.filter((result) => result !== undefined);
+    const { failFast = false, isNew = () => true, signal } = this.#options;
     if (failFast && results.some((result) => result.verdict !== 'pass' && isNew(result))) this.#stopped ??= 'fail-fast';
-    await this.#options.onResults(results, this.#reported.addPacked(ran.visits));
+    const visits = runs.flatMap((run, at) => (finals[at] === undefined ? [] : run.visits));
+    if (results.length > 0) await this.#options.onResults(results, this.#reported.addPacked(visits));
+    if (results.length < runs.length) signal?.throwIfAborted();
+  }
+
+  /** Undefined for a pass that lacks a check which the user has asked for, because the storm was aborted. */
+  async #final(result: SeedResult, steps: FinishedRun['steps']): Promise<SeedResult | undefined> {
+    const { signal, checkedOneIn, onUnconfirmed } = this.#options;
+    const isFailure = result.verdict !== 'pass';
+    if (isFailure && (steps !== undefined || this.#isRepeated(result))) onUnconfirmed?.(result);
+    const unlessAborted = (check: Promise<SeedResult>, isOptional: boolean): Promise<SeedResult | undefined> =>
+      check.catch((error: unknown) => {
+        if (signal?.aborted !== true) throw error;
+        return isFailure || isOptional ? result : undefined;
+      });
+    const [checked, judged] = await Promise.all([
+      unlessAborted(this.#checked(result), checkedOneIn !== 1),
+      unlessAborted(this.#tlc.judge(result, steps), false),
+    ]);
+    if (checked?.verdict === 'nondeterminism') return checked;
+    return checked && judged && { ...judged, twin: checked.twin };
   }
 
   /** Ends the batch when all its results are delivered, or gives it back. */
@@ -205,35 +270,19 @@ class PlanRunner {
     return own === undefined ? result : { ...result, seed: runAt(this.#plan, result.position).seed, case: own };
   }
 
-  /** Checks the determinism of every n-th run of each scenario. A run that did not finish has no trace hash to compare. */
+  /** Every n-th run of each scenario gets a determinism check. A run that did not finish has no trace hash to compare. */
+  #isRepeated({ position, traceHash }: SeedResult): boolean {
+    const { checkedOneIn } = this.#options;
+    return checkedOneIn !== undefined && isSampled(this.#plan, position, checkedOneIn) && traceHash !== '';
+  }
+
   async #checked(result: SeedResult): Promise<SeedResult> {
-    const { checkedOneIn, catalogue } = this.#options;
-    if (checkedOneIn === undefined || !isSampled(this.#plan, result.position, checkedOneIn) || result.traceHash === '') return result;
+    if (!this.#isRepeated(result)) return result;
+    const { catalogue } = this.#options;
     const run = result.case ?? caseAt(this.#plan, result.position, catalogue);
     const outcome = await this.#determinismCheck.check(run, result);
     // Otherwise both processes may have the same runs behind them, and so the same state that runs leave behind.
-    const isRepeated = result.position === 0 && outcome.kind === 'equal';
-    return afterCheck(result, isRepeated ? await this.#determinismCheck.check(run, result) : outcome);
-  }
-
-  /** When the worker was lost, the answer says during which run. */
-  async #attempt(positions: readonly number[], cases: Batch['cases']): Promise<Attempt<Extract<BatchAnswer, { kind: 'done' }>>> {
-    const order = {
-      plan: this.#plan,
-      positions,
-      cases,
-      catalogueUrl: this.#catalogueUrl.href,
-      countsCode: this.#options.onCodeCounts !== undefined,
-      tlc: this.#options.tlc === true,
-    };
-    const attempt = await this.#pool.run<BatchOrder, BatchAnswer>(WORKER, order).catch((error: unknown) => {
-      throw this.#cutOff(positions[this.#pool.cutOff.get(order) ?? -1], cases, error);
-    });
-    if (attempt.kind === 'died') return attempt;
-    const { answer } = attempt;
-    if (answer.kind === 'refused') throw new UsageError(answer.reason);
-    adoptInputs(answer.inputs);
-    if (answer.codeCounts !== undefined) this.#options.onCodeCounts?.(answer.codeCounts);
-    return { kind: 'answered', answer };
+    const needsAnother = result.position === 0 && outcome.kind === 'equal';
+    return afterCheck(result, needsAnother ? await this.#determinismCheck.check(run, result) : outcome);
   }
 }

@@ -30,6 +30,7 @@ import { reproduceOf } from './tally.js';
 import { savedReport } from '../../output/printable-reporters.js';
 import { writeFailurePage } from '../../pages/failure-file.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
+import { isForeign } from '../../files/foreign-files.js';
 
 /** Most groups that are saved. More are not worth reading. */
 const SAVED_MAX = 50;
@@ -72,7 +73,7 @@ export async function saveFailures(folder: string, plan: Plan, examples: readonl
     const signature = example.signature ?? example.verdict;
     const run = caseOfFailure(example, plan, options.catalogue);
     const reproduce = reproduceOf(example, options.commandOf);
-    const stem = join(folder, `${String(index + 1).padStart(2, '0')}-${slug(withoutSecrets(signature))}`);
+    const stem = freeStem(join(folder, `${String(index + 1).padStart(2, '0')}-${slug(withoutSecrets(signature))}`));
     const moduleOf = options.moduleOf ?? (() => undefined);
     const saved: SavedCase = {
       case: run,
@@ -101,6 +102,8 @@ export async function saveFailures(folder: string, plan: Plan, examples: readonl
   }
   return paths;
 }
+
+const freeStem = (stem: string): string => (SAVED_ENDINGS.some((ending) => isForeign(stem + ending)) ? freeStem(`${stem}-2`) : stem);
 
 /** Unlike the command that repeats a run, this does not depend on the working directory. */
 const runName = ({ scenario, seed }: Case): string => `${seed} ${scenario}`;

@@ -1,6 +1,6 @@
 /**
  * The folder of a storm: its plan, one line of JSON for the results that arrive together, and the reports at the end. A storm that is killed
- * loses only its latest runs, and can be resumed.
+ * loses only passes that are not yet final, and can be resumed.
  */
 import { closeSync, createReadStream, fstatSync, ftruncateSync, openSync, writeSync } from 'node:fs';
 import { mkdir, readFile, stat, truncate } from 'node:fs/promises';
@@ -22,8 +22,9 @@ import type { ProjectDigests } from '../queue/code.js';
 import type { Caveat } from '../../../src/core/run.js';
 import { restored } from '../../../src/core/secrets/references.js';
 import { MASK } from '../../../src/core/secrets/known-secrets.js';
-import { InputRecord } from '../input-record.js';
 import { upgradedBatch, upgradedHeader } from '../../stored/storm.js';
+import { INPUTS_FILE, InputRecord } from '../input-record.js';
+import { refuseForeign } from '../../files/foreign-files.js';
 
 const VERSION = 2;
 const RESULTS = 'results.jsonl';
@@ -40,6 +41,8 @@ export const BATCH_SCHEMA = z.strictObject({
   results: z.array(SEED_RESULT_SCHEMA),
   visits: z.array(VISITS_SCHEMA),
   examination: EXAMINATION_SCHEMA.optional(),
+  /** Failures that waited for TLC or a determinism check. They count unless a later line has their final result. */
+  unconfirmed: z.array(SEED_RESULT_SCHEMA).optional(),
 });
 
 /** Results that arrived together, and the states of the specs that their runs were the first to visit. An examination has a line of its own. */
@@ -62,6 +65,7 @@ export class Store {
   /** Begins a storm in a folder. Throws UsageError when the folder already has a storm or cannot be written. */
   static async begin(folder: string, plan: Plan, digests: ProjectDigests, project?: string): Promise<Store> {
     const store = new Store(folder);
+    refuseForeign(...['storm.json', RESULTS, ...(project === undefined ? [] : [INPUTS_FILE])].map((name) => store.path(name)));
     if (await exists(store.path('storm.json'))) {
       throw new UsageError(`--out: '${folder}' already has the results of a storm; continue it with --resume, or name another directory`);
     }
@@ -137,10 +141,19 @@ export class Store {
 
   /** Writes one line before it returns. Throws UsageError, and keeps the lines before it, when the disk is full. */
   append(results: readonly SeedResult[], visits: readonly Visits[], examination?: Examination): void {
+    this.#appendLine({ results: storedData(results), visits, examination });
+  }
+
+  /** Like `append`. */
+  appendUnconfirmed(failure: SeedResult): void {
+    this.#appendLine({ results: [], visits: [], unconfirmed: storedData([failure]) });
+  }
+
+  #appendLine(batch: object): void {
     const descriptor = this.#descriptor;
     if (descriptor === undefined) throw new Error('the store is closed');
     this.#inputs?.update();
-    const line = Buffer.from(`${JSON.stringify({ results: storedData(results), visits, examination })}\n`);
+    const line = Buffer.from(`${JSON.stringify(batch)}\n`);
     const { size } = fstatSync(descriptor);
     try {
       // One call may write only a part.
@@ -212,18 +225,23 @@ async function readBatches(folder: string, plan: Plan, onBatch: (batch: StoredBa
   });
   let whole = 0;
   let number = 0;
+  const unconfirmed = new Map<number, StoredBatch['results'][number]>();
   for await (const line of createInterface({ input: createReadStream(path), crlfDelay: Number.POSITIVE_INFINITY })) {
     number++;
     const end = whole + Buffer.byteLength(line) + 1;
     if (end > size) break;
     const parsed = BATCH_SCHEMA.safeParse(upgradedBatch(parseJson(line), plan.modules === undefined));
     if (!parsed.success) throw new UsageError(`line ${number} of '${path}' is damaged; delete it, and --resume repeats its runs`);
-    if (!areOf(plan, parsed.data.results)) {
+    if (!areOf(plan, [...parsed.data.results, ...(parsed.data.unconfirmed ?? [])])) {
       throw new UsageError(`line ${number} of '${path}' has a run of another storm; delete it, and --resume runs what is missing`);
     }
-    onBatch(line.includes(MASK) ? restored(parsed.data) : parsed.data);
+    const batch = line.includes(MASK) ? restored(parsed.data) : parsed.data;
+    for (const failure of batch.unconfirmed ?? []) unconfirmed.set(failure.position, failure);
+    for (const { position } of batch.results) unconfirmed.delete(position);
+    if (batch.unconfirmed === undefined) onBatch(batch);
     whole = end;
   }
+  if (unconfirmed.size > 0) onBatch({ results: [...unconfirmed.values()], visits: [] });
   return whole;
 }
 

@@ -12,8 +12,8 @@ export interface StormOptions extends WatchedPoolOptions {
   readonly catalogueUrl: URL;
   /** Workers to use, with the bounds that they have. The caller ends this pool. When absent, the storm makes and ends its own. */
   readonly pool?: WatchedPool;
-  /** Wall time after which no more runs begin. */
-  readonly budgetMs?: number;
+  /** The wall time in which further runs may begin. To end those under way, abort the signal with `OutOfTime`. */
+  readonly msLeft?: () => number;
   /** Every n-th run of each scenario is repeated in another process, where it must do the same. Never when absent. */
   readonly checkedOneIn?: number;
   /** TLC follows the runs through every spec that it can. Some specs of users need it even without this. */
@@ -22,6 +22,8 @@ export interface StormOptions extends WatchedPoolOptions {
   readonly onWaiting?: (runs: number) => void;
   /** Takes the position of each run that the signal has cut off, if a seed repeats it. */
   readonly onCutOff?: (position: number) => void;
+  /** Takes a failure that waits for TLC or its determinism check. `onResults` gets its final form. */
+  readonly onUnconfirmed?: (failure: SeedResult) => void;
   /** Begins no more runs after the first failure. */
   readonly failFast?: boolean;
   /** The failures that count for `failFast`. All when absent. */

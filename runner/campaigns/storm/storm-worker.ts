@@ -1,13 +1,13 @@
-/** Thread of a storm: runs a batch, or as much of it as is quick, and returns a short result for each run. */
+/** Thread of a storm: runs a batch, or as much of it as is quick, and sends a short result for each run. */
 import { keepStandIns } from '../../../src/sim/guard/guard.js';
 import type { Batch } from './batches.js';
-import { type Signal, SignalWatch } from '../guided/signal.js';
+import { SignalWatch } from '../guided/signal.js';
 import { MeansWatch } from './means.js';
 import { refusedRunText } from '../../runs/refused-run.js';
 import { find } from '../../cases/catalogue.js';
-import { type PackedVisits, VisitCounts } from '../../spec-checking/conformance/visits.js';
+import { packedVisits } from '../../spec-checking/conformance/visits.js';
 import { isInSample } from '../cross-check/followed-tally.js';
-import type { SpecSteps } from '../../spec-checking/follow/follow.js';
+import { sendFinished } from './finished-runs.js';
 import { keepAlive, startOrder } from '../../runs/pool-thread.js';
 import { loadCatalogue, simulateCase, progressReporter } from '../../runs/simulate-case.js';
 import { caseAt, type Plan } from './plan.js';
@@ -17,7 +17,7 @@ import { StepWatch } from './step-coverage.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
 import { modeOf } from '../../../src/core/scenario-mode.js';
 import type { Counts } from '../../coverage/counts.js';
-import { type RealInputs, takeInputs } from '../../../src/node/real-inputs.js';
+import { takeInputs } from '../../../src/node/real-inputs.js';
 
 export interface BatchOrder {
   readonly plan: Plan;
@@ -30,25 +30,16 @@ export interface BatchOrder {
   /** Whether the response says how often the user's code ran. */
   readonly countsCode?: boolean;
   readonly tlc?: boolean;
+  /** See `FinishedRuns`. */
+  readonly channelName: string;
+  /** The wall time after which no further run begins. The first one always does. */
+  readonly forMs: number;
 }
 
 export type BatchAnswer =
-  | {
-      readonly kind: 'done';
-      /** Of the first positions of the order, and at least one. */
-      readonly results: readonly SeedResult[];
-      readonly visits: readonly PackedVisits[];
-      readonly signals: ReadonlyMap<number, Signal>;
-      /** What TLC has to judge before a result is final, by position. */
-      readonly steps: ReadonlyMap<number, readonly SpecSteps[]>;
-      readonly codeCounts: Counts | undefined;
-      readonly inputs: RealInputs;
-    }
+  | { readonly kind: 'done'; readonly codeCounts: Counts | undefined }
   /** The catalogue does not have all parts of the plan. */
   | { readonly kind: 'refused'; readonly reason: string };
-
-/** After this wall time the thread returns the results that it has, so slow runs are stored at once, and quick ones share a message. */
-const RESULTS_WAIT_MS_MAX = 1_000;
 
 /** Of the last run of this thread. The next one then fails too, more often than not, and a failure in batches costs a second run. */
 let failed = false;
@@ -62,15 +53,11 @@ export default async function runBatch(order: BatchOrder): Promise<BatchAnswer> 
   if (typeof catalogue === 'string') return { kind: 'refused', reason: catalogue };
   // Saves replacing some hundred globals for each run.
   keepStandIns();
-  const results: SeedResult[] = [];
-  const visits = new VisitCounts();
-  const signals = new Map<number, Signal>();
-  const forTlc = new Map<number, readonly SpecSteps[]>();
   const stepWatch = new StepWatch();
   const onProgress = progressReporter(batchProgress.progress);
   const begunMs = performance.now();
   for (const [nth, position] of order.positions.entries()) {
-    if (nth > 0 && performance.now() - begunMs >= RESULTS_WAIT_MS_MAX) break;
+    if (nth > 0 && performance.now() - begunMs >= order.forMs) break;
     batchProgress.begin(nth);
     const run = order.cases?.get(position) ?? caseAt(order.plan, position, catalogue);
     const scenario = find('scenario', catalogue.scenarios, run.scenario);
@@ -97,30 +84,25 @@ export default async function runBatch(order: BatchOrder): Promise<BatchAnswer> 
     if (typeof simulated === 'string') return { kind: 'refused', reason: simulated };
     if (simulated.refusal !== undefined) return { kind: 'refused', reason: refusedRunText(simulated.run, simulated.refusal) };
     failed = simulated.run.verdict !== 'pass';
-    const signal = guide?.signalOf(simulated.run);
-    if (signal !== undefined) signals.set(position, signal);
-    if (simulated.steps?.length) forTlc.set(position, simulated.steps);
-    visits.addRun(position, simulated.conformance.coverage());
     const { sometimes } = simulated.run;
     const missed = modeOf(scenario).learnsGoals ? { missed: Object.keys(sometimes).filter((name) => sometimes[name] === 0) } : {};
     const { tlc: _, ...own } = simulated.run.case;
     const steps = stepWatch.sightings(simulated.run.case);
-    results.push({
+    const result: SeedResult = {
       ...resultOf(simulated.run, position, catalogue),
       ...missed,
       // With the faults that it placed at steps, so that they shrink one by one.
       ...(order.cases?.has(position) === true ? { case: own } : {}),
       ...(steps === undefined ? {} : { steps }),
       tried: means?.tried(simulated.run) ?? [],
+    };
+    sendFinished(order.channelName, {
+      result,
+      visits: packedVisits(position, simulated.conformance.coverage()),
+      signal: guide?.signalOf(simulated.run),
+      steps: simulated.steps?.length ? simulated.steps : undefined,
+      inputs: takeInputs(),
     });
   }
-  return {
-    kind: 'done',
-    results,
-    visits: visits.packed(),
-    signals,
-    steps: forTlc,
-    inputs: takeInputs(),
-    codeCounts: await coverage?.takeCounts(),
-  };
+  return { kind: 'done', codeCounts: await coverage?.takeCounts() };
 }

@@ -18,8 +18,12 @@ interface Waiting {
 
 /** About 20 MB. No seed begins while so many wait behind a running TLC, so memory does not grow with the seeds. */
 const STEPS_MAX = 400_000;
+/** A storm that is killed loses the passes that wait. So the first wait is short, and later ones are a multiple of TLC's shortest time. */
+const WAIT_MS_MIN = 5_000;
+const WAIT_FACTOR = 6;
 const WAIT_MS_MAX = 120_000;
-const FAIL_FAST_WAIT_MS_MAX = 5_000;
+/** When the storm is aborted, TLC gets so long for the runs that have finished. */
+const GRACE_MS = 15_000;
 /** Longer than the gap between two batches of a worker. */
 const IDLE_MS = 100;
 
@@ -34,14 +38,17 @@ export class TlcQueue {
   #unjudged = 0;
   #playing = 0;
   #judging: Promise<void> | undefined;
-  #idle: NodeJS.Timeout | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  #shortestMs: number | undefined;
+  readonly #ending = new AbortController();
 
   constructor(plan: Plan, options: StormOptions) {
     this.#plan = plan;
     this.#options = options;
+    options.signal?.addEventListener('abort', () => setTimeout(() => this.#ending.abort(options.signal?.reason), GRACE_MS).unref());
   }
 
-  /** The final result. Rejects with UsageError if TLC cannot judge the steps, and when the storm is aborted. */
+  /** The final result. Rejects with UsageError if TLC cannot judge the steps, and some time after the storm is aborted. */
   judge(result: SeedResult, steps: readonly SpecSteps[] | undefined): Promise<SeedResult> {
     if (steps === undefined) return Promise.resolve(result);
     this.isUsed = true;
@@ -70,11 +77,11 @@ export class TlcQueue {
   }
 
   #startIfDue(isIdle = false): void {
-    clearTimeout(this.#idle);
+    clearTimeout(this.#timer);
     if (this.#judging !== undefined || this.#waiting.length === 0) return;
-    const isLate = performance.now() - this.#sinceMs >= (this.#options.failFast === true ? FAIL_FAST_WAIT_MS_MAX : WAIT_MS_MAX);
+    const isLate = performance.now() - this.#sinceMs >= this.#waitMs();
     if (!isIdle && !isLate && this.#steps < STEPS_MAX) {
-      this.#idle = setTimeout(() => this.#playing === 0 && this.#startIfDue(true), IDLE_MS);
+      this.#timer = setTimeout(() => this.#startIfDue(this.#playing === 0), IDLE_MS);
       return;
     }
     const batch = this.#waiting;
@@ -90,15 +97,24 @@ export class TlcQueue {
       });
   }
 
+  #waitMs(): number {
+    const usualMs = this.#options.failFast === true ? 0 : WAIT_FACTOR * (this.#shortestMs ?? 0);
+    return Math.min(Math.max(WAIT_MS_MIN, usualMs), WAIT_MS_MAX);
+  }
+
   async #judgeAll(batch: readonly Waiting[]): Promise<void> {
     const { catalogue, signal, tlc, onWaiting } = this.#options;
     const { followedOf, judgeAll, verdictAfter } = await import('../../spec-checking/follow/judge.js');
     const mappings: readonly Mapping[] = catalogue.mappings ?? [];
-    const judged = await judgeAll(
-      batch.map(({ steps }) => steps),
-      mappings,
-      { explains: true, signal },
-    );
+    const begunMs = performance.now();
+    const all = batch.map(({ steps }) => steps);
+    const judge = (): ReturnType<typeof judgeAll> => judgeAll(all, mappings, { explains: true, signal: this.#ending.signal });
+    // Ctrl-C also reaches a TLC that is running.
+    const judged = await judge().catch((error: unknown) => {
+      if (signal?.aborted !== true || this.#ending.signal.aborted) throw error;
+      return judge();
+    });
+    this.#shortestMs = Math.min(this.#shortestMs ?? Number.POSITIVE_INFINITY, performance.now() - begunMs);
     this.#unjudged -= batch.length;
     onWaiting?.(this.#unjudged);
     for (const [at, { result, resolve }] of batch.entries()) {

@@ -29,7 +29,7 @@ export interface Opened extends Request {
 export async function open(request: Request): Promise<Opened> {
   const { args, signal, begunMs, settings, shardNumber, failOn, out } = request;
   // If this command fails, `report` must not take an earlier result for its own.
-  await removeShard(out);
+  await removeShard(out, shardNumber !== undefined);
   const file = isModulePath(args.file) ? args.file : `./${args.file}`;
   const project = await openProject([file]);
   if (!project.scenarios.some(isRacesScenario))

@@ -1,6 +1,6 @@
 /** The flags of `replay`, and its help. */
 import type { InferredOptionTypes } from 'yargs';
-import { SEED_CASE_FLAGS } from '../seed-case.js';
+import { SEED_CASE_FLAGS, SEED_FLAG_NAMES } from '../seed-case.js';
 import type { Help } from '../command.js';
 import { DEBUG_FLAGS, LOGS_FLAG } from '../debug-flags.js';
 import { FAILURE_REPORT_FLAGS } from '../flags.js';
@@ -12,6 +12,7 @@ export const REPLAY_FLAGS = {
   hash: HASH_FLAG,
   ...FAILURE_REPORT_FLAGS,
   ...tlcFlags('Have TLC confirm the steps of the run against the TLA+ specs; needs Java'),
+  'check-determinism': { type: 'boolean', default: false, describe: "Also run it in another process, as 'run' does with this flag" },
   logs: LOGS_FLAG,
   ...DEBUG_FLAGS,
 } as const;
@@ -21,8 +22,8 @@ export type ReplayArguments = InferredOptionTypes<typeof REPLAY_FLAGS> & { reado
 export const REPLAY_HELP: Help<keyof typeof REPLAY_FLAGS> = {
   needs: "a case file of 'storm --out', or a seed",
   groups: {
-    'With a seed': ['scenario', 'bug', 'hash'],
-    Checks: ['tlc', 'tlc-jar', 'past'],
+    'With a seed': [...SEED_FLAG_NAMES, 'hash'],
+    Checks: ['tlc', 'tlc-jar', 'check-determinism', 'past', 'hang-timeout'],
     Debugging: ['logs', 'when', 'debug', 'at', 'debug-port'],
     Output: ['html', 'verbose', 'json', 'color'],
   },

@@ -6,7 +6,8 @@ import type { Commands } from '../../campaigns/recheck/recheck-case.js';
 import { type CaseFile, goingPast } from '../../cases/case.js';
 import { namedBy, type Project } from '../../cases/project.js';
 import { readSavedCase } from '../../cases/saved-case.js';
-import { refuseSeedFlags, seedCase, seedFlagsOf } from '../seed-case.js';
+import { refuseSeedFlags, seedCase, withHangTimeout } from '../seed-case.js';
+import { caseWordsOf } from '../case-flags.js';
 import { isWrittenAsSeed } from '../../cases/seed.js';
 import { terminalReporter } from '../../output/printable-reporters.js';
 import { FailureFile } from '../../pages/failure-file.js';
@@ -75,21 +76,22 @@ async function beforeOf(
     const run = caseFor(checker, goingPast(flags.past, given));
     await exploreFirst(signal, project.catalogue);
     const first = await runCase(run, { ...project.workers, signal, onStart: early.onStart });
-    const same = [...words, ...flagWords('past', flags.past?.join())];
+    const same = [...words, ...caseWordsOf(flags)];
     const commands = { reproduce: toolCommand('replay', ...same), shrink: toolCommand('shrink', ...same) };
     showFailure(first, commands.reproduce, { args: flags, early });
     return { project, run, expected: expectedOf(verdictOf(first.run)), commands, checker, first };
   }
 
   if (isWrittenAsSeed(what)) {
-    const project = await openWithNotice(namedBy(flags), flags.json);
+    const project = withHangTimeout(await openWithNotice(namedBy(flags), flags.json), flags);
     const run = seedCase(what, flags, project);
-    return unsaved(project, run, [what, ...seedFlagsOf(run, project)]);
+    return unsaved(project, run, [what, ...project.flagsOf(run.scenario, run.seed)]);
   }
   refuseSeedFlags(what, flags);
   if (flags.hash !== undefined)
     throw new UsageError(`--hash cannot be used with the file '${what}', which contains its hash; leave it out`);
-  const { file, project } = await readSavedCase(what, flags.scenario);
+  const { file, project: saved } = await readSavedCase(what, flags.scenario);
+  const project = withHangTimeout(saved, flags);
   const { case: run, expected } = file;
   const same = [pathWord(what), ...flagWords('scenario', flags.scenario)];
   if (flags.past !== undefined) return unsaved(project, run, same);

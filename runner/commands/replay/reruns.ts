@@ -114,7 +114,8 @@ export async function checkAndExplain(judged: Judged, request: Request, recordin
   showFailure(first, before.commands.reproduce, request);
   early.doing('recording the run');
   const explainer = first.run.verdict === 'pass' ? undefined : (recording?.explainer ?? explainerOf(request));
-  const outcome = explainer === undefined ? first : await confirmed(judged, explainer);
+  const here = explainer === undefined ? first : await confirmed(judged, explainer);
+  const outcome = args['check-determinism'] && here.completed ? (await checkRun(here, before.project, { signal })).outcome : here;
   early.story(outcome);
   const tlc = crossCheckOf(checker, outcome);
   const commands = withTlc(isNearby ? await savedCommands(outcome, request) : before.commands, checker);

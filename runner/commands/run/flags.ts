@@ -1,36 +1,16 @@
 /** The flags of `run`, and its help. */
 import type { InferredOptionTypes } from 'yargs';
-import { HANG_TIMEOUT_MS } from '../../runs/stall.js';
+import { CASE_FLAGS } from '../case-flags.js';
 import type { Help } from '../command.js';
 import { DEBUG_FLAGS, LOGS_FLAG } from '../debug-flags.js';
-import { COLOUR_FLAG, HTML_FLAG, JSON_FLAG, once, PAST_FLAG, PROFILE_FLAG, VERBOSE_FLAG, WHEN_FLAG } from '../flags.js';
+import { COLOUR_FLAG, HTML_FLAG, JSON_FLAG, once, VERBOSE_FLAG, WHEN_FLAG } from '../flags.js';
 import { tlcFlags } from '../tlc-flags.js';
 import { HASH_FLAG } from '../../runs/logged-run.js';
 
 export const RUN_FLAGS = {
-  scenario: {
-    type: 'string',
-    describe:
-      "A file that exports a simulation, or the id of a scenario ('list scenarios'); by default, the project's only simulation, or the seed chooses one of Kelpie's",
-    coerce: once('scenario'),
-  },
+  ...CASE_FLAGS,
   seed: { type: 'string', describe: 'Integer from 0, or a 40-digit git hash; random by default', coerce: once('seed') },
   hash: HASH_FLAG,
-  profile: PROFILE_FLAG,
-  fault: { type: 'string', array: true, requiresArg: true, describe: "Only these faults ('list faults'); may be repeated" },
-  strategy: {
-    type: 'string',
-    describe:
-      'Order of simultaneous events: random, pct (by priorities that rarely change), pos (samples the orders of conflicting events); by default the seed decides',
-    coerce: once('strategy'),
-  },
-  'sim-time': {
-    type: 'string',
-    describe: 'How long faults occur, in simulated time, such as 60s; by default the seed decides',
-    coerce: once('sim-time'),
-  },
-  bug: { type: 'string', describe: "Put this known bug into the program ('list bugs')", coerce: once('bug') },
-  past: PAST_FLAG,
   ...tlcFlags('Have TLC confirm the steps of the run against the TLA+ specs; needs Java'),
   'check-determinism': {
     type: 'boolean',
@@ -44,10 +24,10 @@ export const RUN_FLAGS = {
   },
   trace: { type: 'string', describe: 'Write every event to this file, as JSON lines', coerce: once('trace') },
   html: HTML_FLAG,
-  'hang-timeout': {
-    type: 'string',
-    describe: `CPU time without progress that counts as a hang; ${HANG_TIMEOUT_MS / 1_000}s by default`,
-    coerce: once('hang-timeout'),
+  explain: {
+    type: 'boolean',
+    default: true,
+    describe: 'Repeat a failure with fewer faults and other schedules; --no-explain saves that time',
   },
   when: WHEN_FLAG,
   logs: LOGS_FLAG,
@@ -64,7 +44,7 @@ export const RUN_HELP: Help<keyof typeof RUN_FLAGS> = {
     'What to run': ['scenario', 'seed', 'bug'],
     Faults: ['fault', 'profile', 'sim-time', 'strategy'],
     Checks: ['hash', 'tlc', 'tlc-jar', 'check-determinism', 'hang-timeout', 'past'],
-    Debugging: ['logs', 'fault-effects', 'when', 'debug', 'at', 'debug-port'],
+    Debugging: ['logs', 'explain', 'fault-effects', 'when', 'debug', 'at', 'debug-port'],
     Output: ['html', 'trace', 'verbose', 'json', 'color'],
   },
   common: ['scenario', 'seed', 'bug', 'tlc', 'html', 'verbose', 'json'],

@@ -1,21 +1,18 @@
 /** What the flags of `run` ask for, checked before anything runs. */
 import { json } from '../../../reports/json.js';
 import type { RunReporter } from '../../../reports/reporter.js';
-import { PROFILES } from '../../../src/core/run.js';
 import type { AskedCase } from '../../cases/asked-case.js';
-import { DRAWN_STRATEGIES } from '../../cases/draw.js';
 import { findProject, namedBy } from '../../cases/project.js';
 import { freshSeed, parseSeed } from '../../cases/seed.js';
 import { printJson, printText } from '../../output/print.js';
 import { terminalReporter } from '../../output/printable-reporters.js';
 import type { FailureFile } from '../../pages/failure-file.js';
-import { HANG_TIMEOUT_MS } from '../../runs/stall.js';
 import { TraceFile } from '../../runs/trace-file.js';
 import { noticeFallback } from '../built-in-notice.js';
 import { type Debugging, debuggingOf } from '../debug-flags.js';
-import { parseDuration } from '../duration.js';
+import { drawOptionsOf, hangTimeoutMsOf } from '../case-flags.js';
 import { EarlyReport } from '../early-report.js';
-import { oneOf, wantsColour } from '../flags.js';
+import { wantsColour } from '../flags.js';
 import { wantsTlc } from '../tlc-flags.js';
 import type { RunArguments } from './flags.js';
 import { UsageError } from '../../../src/core/usage-error.js';
@@ -38,8 +35,9 @@ export interface Request {
 export async function requestOf(args: RunArguments, signal: AbortSignal): Promise<Request> {
   if (args.hash !== undefined && args.seed === undefined) throw new UsageError('--hash belongs to a seed; add the logged --seed');
   const asked = await askedCaseOf(args);
-  const hangTimeoutMs =
-    args['hang-timeout'] === undefined ? HANG_TIMEOUT_MS : parseDuration('--hang-timeout', args['hang-timeout']) / 1_000;
+  if (!args.explain && (args.when || args['fault-effects']))
+    throw new UsageError('--when and --fault-effects need the reruns that --no-explain skips; leave one of them out');
+  const hangTimeoutMs = hangTimeoutMsOf(args);
   const debugging = debuggingOf(args);
   const usesTlc = wantsTlc(args, debugging !== undefined);
   const traceFile = args.trace === undefined ? undefined : await TraceFile.probe(args.trace);
@@ -57,13 +55,7 @@ export async function requestOf(args: RunArguments, signal: AbortSignal): Promis
 async function askedCaseOf(args: RunArguments): Promise<AskedCase> {
   return {
     project: await findProject(namedBy(args)),
-    options: {
-      ...(args.profile === undefined ? {} : { profile: oneOf('profile', PROFILES, args.profile) }),
-      ...(args.fault === undefined ? {} : { only: args.fault }),
-      ...(args.strategy === undefined ? {} : { strategy: oneOf('strategy', DRAWN_STRATEGIES, args.strategy) }),
-      ...(args['sim-time'] === undefined ? {} : { chaosMicros: parseDuration('--sim-time', args['sim-time']) }),
-      ...(args.bug === undefined ? {} : { bug: args.bug }),
-    },
+    options: drawOptionsOf(args),
     past: args.past,
     seed: args.seed === undefined ? freshSeed() : parseSeed(args.seed),
   };

@@ -1,5 +1,6 @@
 /** What `run` does after its first run: recording, checking and explaining. Their code loads on demand, because most runs pass. */
 import type { CrossCheck } from '../../../reports/cross-check.js';
+import { explain } from '../../../reports/explain.js';
 import type { Explanation } from '../../../reports/explanation.js';
 import type { RunReportInput } from '../../../reports/reporter.js';
 import type { Explainer } from '../../campaigns/explain/explain-run.js';
@@ -10,6 +11,8 @@ import { crossCheckOf } from '../tlc-flags.js';
 import type { FirstRun } from './first-run.js';
 import { commandOf } from './next-commands.js';
 import type { Request } from './request.js';
+
+const SKIPPED = 'The reruns that explain the failure were skipped, because of --no-explain.';
 
 export interface Checked {
   readonly first: FirstRun;
@@ -55,6 +58,7 @@ async function checkDeterminismAndTlc(recorded: Checked, { args, bounds, early }
 export async function explainIfNeeded({ first, outcome, ...checked }: Checked, request: Request): Promise<Explanation | undefined> {
   if (!needsExplaining(outcome, request)) return undefined;
   if (request.bounds.signal.aborted) return interruptedExplanation(outcome);
+  if (!request.args.explain) return { ...explain(outcome.run, outcome.trace), outOfBudget: SKIPPED };
   // A run that only the determinism check fails has no explainer yet.
   const explainer = checked.explainer ?? (await explainerOf(first, request));
   request.early.doing(outcome.run.verdict === 'pass' ? 'trying the run without each fault' : 'explaining the failure');

@@ -8,7 +8,8 @@ import { goingPast } from '../../cases/case.js';
 import { find } from '../../cases/catalogue.js';
 import { namedBy, type Project } from '../../cases/project.js';
 import { readSavedCase } from '../../cases/saved-case.js';
-import { refuseSeedFlags, seedCase } from '../seed-case.js';
+import { refuseSeedFlags, seedCase, withHangTimeout } from '../seed-case.js';
+import { caseWordsOf } from '../case-flags.js';
 import { isWrittenAsSeed } from '../../cases/seed.js';
 import { currentOrigin } from '../../files/current-origin.js';
 import { probeWritable } from '../../files/write-whole.js';
@@ -19,6 +20,7 @@ import { EarlyReport } from '../early-report.js';
 import { wholeNumber, workersOf } from '../flags.js';
 import { RUNS_DEFAULT, type ShrinkArguments } from './flags.js';
 import { caseFor, crossCheckerOf } from '../tlc-flags.js';
+import { refuseForeign } from '../../files/foreign-files.js';
 
 const RUNS_MAX = 1_000_000;
 
@@ -39,11 +41,13 @@ export async function requestOf(args: ShrinkArguments, signal: AbortSignal): Pro
   const workers = workersOf(args.workers);
   const runsMax = args.runs === undefined ? RUNS_DEFAULT : wholeNumber('runs', args.runs, 1, RUNS_MAX);
   const budgetMs = args.budget === undefined ? Number.POSITIVE_INFINITY : parseDuration('--budget', args.budget) / 1_000;
+  if (args.out === undefined) refuseForeign(given.path);
   await probeWritable(given.path, 'small case');
   const page = args.html === undefined ? undefined : await FailureFile.probe(args.html);
   const checker = await crossCheckerOf(args, given.project.catalogue, [given.run.scenario], signal);
   return {
     ...given,
+    project: withHangTimeout(given.project, args),
     run: caseFor(checker, goingPast(args.past, given.run)),
     args,
     signal,
@@ -65,16 +69,17 @@ interface Given {
   readonly flags: string;
 }
 
-async function givenOf({ what, scenario, bug, out, json }: ShrinkArguments): Promise<Given> {
+async function givenOf(args: ShrinkArguments): Promise<Given> {
+  const { what, scenario, bug, out, json } = args;
   if (isWrittenAsSeed(what)) {
     const project = await openWithNotice(namedBy({ scenario, bug }), json);
-    const run = seedCase(what, { bug }, project);
+    const run = seedCase(what, args, project);
     const name = [run.scenario, ...(run.bug === undefined ? [] : [run.bug]), what].join('-');
     const withBug = run.bug === undefined ? '' : ` with bug ${run.bug}`;
     const belongs = `a seed fails only with the code that logged it, and this is ${originText(currentOrigin())}`;
     return { project, run, path: out ?? `${name}.min.json`, flags: `${withBug}; ${belongs}` };
   }
-  refuseSeedFlags(what, { scenario, bug });
+  refuseSeedFlags(what, args);
   const { file, project } = await readSavedCase(what, scenario);
   if (file.expected.verdict === 'nondeterminism') {
     throw new UsageError(
@@ -90,12 +95,11 @@ async function givenOf({ what, scenario, bug, out, json }: ShrinkArguments): Pro
   };
 }
 
-export const commandOf = (name: 'shrink' | 'replay', { what, scenario, bug, past, tlc }: ShrinkArguments): string =>
+export const commandOf = (name: 'shrink' | 'replay', args: ShrinkArguments): string =>
   toolCommand(
     name,
-    isWrittenAsSeed(what) ? what : pathWord(what),
-    ...flagWords('scenario', scenario),
-    ...flagWords('bug', bug),
-    ...flagWords('past', past?.join()),
-    ...(tlc ? ['--tlc'] : []),
+    isWrittenAsSeed(args.what) ? args.what : pathWord(args.what),
+    ...flagWords('scenario', args.scenario),
+    ...caseWordsOf(args),
+    ...(args.tlc ? ['--tlc'] : []),
   );

@@ -8,6 +8,8 @@ import { deadlineAt, OutOfTime } from '../../campaigns/shrink/deadline.js';
 import { necessities, type Necessity } from '../../campaigns/shrink/necessity.js';
 import { shrink } from '../../campaigns/shrink/shrink.js';
 import type { Shrunk, Sizes } from '../../campaigns/shrink/shrinking.js';
+import { printError } from '../../output/print.js';
+import { compareWithLogged, comparisonText } from '../../runs/logged-run.js';
 import type { CasePool } from '../../runs/case-pool.js';
 import { verdictOf } from '../../runs/case-verdict.js';
 import { type CaseOutcome, runCase } from '../../runs/run-case.js';
@@ -32,6 +34,8 @@ export async function confirmFailure({ args, run, flags, early }: Request, pool:
   // To record takes about twice as long. Only a search that may run out of time needs that now.
   const first = await pool.runHere(run, args.budget !== undefined);
   const reportMs = REPORT_FACTOR * (performance.now() - begunMs);
+  const logged = args.hash && compareWithLogged(args.hash, first.run, commandOf('shrink', args));
+  if (logged?.isSame === false) printError(comparisonText(logged).trimEnd());
   if (verdictOf(first.run).verdict === 'pass') {
     throw new UsageError(
       `${args.what} passes, so there is nothing to shrink${flags}; 'kelpie-dst storm --out DIR' finds and saves failures`,

@@ -1,4 +1,5 @@
 /** Where the results of a storm go: its directory, and the queue that it shares with other machines. */
+import { join } from 'node:path';
 import { withOptionalPackages } from '../../../src/core/optional-package.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { projectFolder } from '../../../src/node/loader/project-folder.js';
@@ -9,10 +10,13 @@ import { batchSize } from '../../campaigns/storm/batches.js';
 import { Gathered } from '../../campaigns/storm/gathered.js';
 import type { Plan } from '../../campaigns/storm/plan.js';
 import { Store, type StoredBatch } from '../../campaigns/storm/store.js';
+import { refuseForeignReports } from '../../campaigns/storm/write-reports.js';
 import { printError } from '../../output/print.js';
 import { exploreFirst } from '../../spec-checking/conformance/explore-first.js';
+import { StormBudget } from './budget.js';
 import { QUEUE_NAME_DEFAULT, type StormArguments } from './flags.js';
 import type { Request } from './request.js';
+import { refuseForeign } from '../../files/foreign-files.js';
 
 export interface Joined extends Request {
   readonly gathered: Gathered;
@@ -39,7 +43,8 @@ export async function joinIfShared(request: Request): Promise<Joined> {
 export interface Begun extends Joined {
   /** With --out only. */
   readonly store: Store | undefined;
-  /** Aborts at an interruption, and when the queue is lost. */
+  readonly budget: StormBudget;
+  /** Aborts at an interruption, at the end of the budget, and when the queue is lost. */
   readonly ends: AbortSignal;
   /** The runs that a resumed or shared storm already had. */
   readonly runsBefore: number;
@@ -59,12 +64,16 @@ export async function beginOrResume(joined: Joined): Promise<Begun> {
   if (store?.caveat !== undefined) printError(`--resume: ${store.caveat.text}`);
   await exploreFirst(signal, project.catalogue);
   if (shared !== undefined) await handIn(kept, gathered, shared);
-  const ends = shared === undefined ? signal : AbortSignal.any([signal, shared.lost]);
-  return { ...joined, plan, store, ends, runsBefore: tally.runs, begunMs: performance.now() };
+  const budget = new StormBudget(joined.budgetMs);
+  const ends = AbortSignal.any([signal, budget.signal, ...(shared === undefined ? [] : [shared.lost])]);
+  return { ...joined, store, budget, ends, runsBefore: tally.runs, begunMs: performance.now() };
 }
 
 async function storeOf(args: StormArguments, plan: Plan, onBatch: (batch: StoredBatch) => void): Promise<Store | undefined> {
   if (args.out !== undefined) {
+    refuseForeignReports(args.out);
+    // Its format has no place for a mark, but a new storm cannot have written one.
+    if (args.coverage && !args.resume) refuseForeign(join(args.out, 'lcov.info'));
     const project = plan.modules === undefined ? undefined : projectFolder(process.cwd());
     const digests = project === undefined ? {} : projectDigests(project);
     return args.resume ? Store.resume(args.out, plan, digests, onBatch, project) : Store.begin(args.out, plan, digests, project);

@@ -42,7 +42,7 @@ export async function examineIfNeeded(ran: Ran, storm: Begun, pool: WatchedPool)
     shared,
   }).finally(() => progress.end());
   const isCutShort = checksEffects && faultEffects === undefined && ends.aborted;
-  const cause = signal.aborted ? 'interrupted' : 'queue-lost';
+  const cause = signal.aborted ? 'interrupted' : storm.budget.signal.aborted ? 'budget' : 'queue-lost';
   return { ...ran, stopped: isCutShort ? cause : ran.stopped, faultEffects, unwritten: keepExamination(examination, tally, store) };
 }
 

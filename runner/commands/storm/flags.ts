@@ -31,7 +31,7 @@ export const STORM_FLAGS = {
   workers: WORKERS_FLAG,
   budget: {
     type: 'string',
-    describe: 'Wall time, such as 10m, after which no more seeds begin; failures are shrunk after it',
+    describe: 'Wall time for the seeds and for examining and shrinking their failures, such as 10m',
     coerce: once('budget'),
   },
   'fail-fast': { type: 'boolean', default: false, describe: 'Start no more seeds after the first failure that cannot be accepted' },

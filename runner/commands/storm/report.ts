@@ -6,10 +6,8 @@ import { stormJson } from '../../../reports/storm-json.js';
 import type { StormReport } from '../../../reports/storm-report.js';
 import { stormTerminal } from '../../../reports/storm-terminal.js';
 import { counted } from '../../../reports/text.js';
-import type { Seed } from '../../../src/core/run.js';
 import { exact } from '../../../src/core/secrets/exact-text.js';
 import { UsageError } from '../../../src/core/usage-error.js';
-import { guidedCommandOf } from '../../campaigns/guided/guided-failures.js';
 import { Shrinkers } from '../../campaigns/shared-storm/sharing.js';
 import { runAt, runCommandOf } from '../../campaigns/storm/plan.js';
 import { saveFailures } from '../../campaigns/storm/save-failures.js';
@@ -26,12 +24,8 @@ import { pageText, wantsColour } from '../flags.js';
 import type { Begun } from './begin.js';
 import type { Examined } from './examine.js';
 import { COVERAGE_DIRECTORY } from './flags.js';
+import { commandsOf } from './seed-commands.js';
 import type { StormCrossCheck } from '../../../reports/cross-check.js';
-
-function commandsOf({ args, plan, project }: Begun): (scenario: string, seed: Seed, isGuided: boolean) => string {
-  return (scenario, seed, isGuided) =>
-    isGuided ? guidedCommandOf(args.out ?? '', scenario, seed) : runCommandOf(plan, project.flagsOf(scenario, seed), seed);
-}
 
 export function reportOf({ stopped, cutOff, faultEffects }: Examined, storm: Begun): StormReport {
   const { plan, project, acceptance, gathered, shared, store } = storm;
@@ -95,8 +89,9 @@ const SHRINKING = 'shrinking the failures, which can take minutes; --no-shrink l
 
 /** With --out: writes the reports, and the smallest failure of each group. */
 export async function saveReport(report: StormReport, storm: Begun): Promise<void> {
-  const { args, plan, project, acceptance, gathered, shared, store, workers, signal } = storm;
+  const { args, plan, project, acceptance, gathered, shared, store, workers } = storm;
   const { catalogue } = project;
+  const signal = AbortSignal.any([storm.signal, storm.budget.signal]);
   if (store === undefined) return;
   await writeReports(store.folder, report);
   const shrinkers = shared === undefined ? undefined : new Shrinkers(shared);

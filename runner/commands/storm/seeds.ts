@@ -5,6 +5,8 @@ import { saveGuidedFailures } from '../../campaigns/guided/guided-failures.js';
 import { stoppedOf } from '../../campaigns/shared-storm/sharing.js';
 import { batchSize } from '../../campaigns/storm/batches.js';
 import { mayBeAccepted } from '../../campaigns/storm/causes/acceptance.js';
+import { FailureLog } from '../../campaigns/storm/failure-log.js';
+import { reproduceOf } from '../../campaigns/storm/tally.js';
 import { runsOf } from '../../campaigns/storm/plan.js';
 import { progressView } from '../../campaigns/storm/progress-view.js';
 import type { Failure, SeedResult } from '../../campaigns/storm/seed-result.js';
@@ -16,6 +18,7 @@ import type { WatchedPool } from '../../runs/watched-pool.js';
 import type { Visits } from '../../spec-checking/conformance/visits.js';
 import type { Begun } from './begin.js';
 import { CHECKED_ONE_IN } from './flags.js';
+import { commandsOf } from './seed-commands.js';
 
 const SHOW_EVERY_MS = 1_000;
 
@@ -63,10 +66,14 @@ const mustStop = (storm: Begun): boolean =>
   storm.args['fail-fast'] && storm.gathered.tally.failures.some((failure) => isNew(failure, storm));
 
 function optionsOf(storm: Begun, pool: WatchedPool, show: () => void, coverage: StormCoverage | undefined): StormOptions {
-  const { args, plan, project, gathered, shared, workers, budgetMs } = storm;
+  const { args, plan, project, gathered, shared, workers, budget } = storm;
   const { catalogue } = project;
   const { done } = gathered;
   const failFast = args['fail-fast'];
+  const log = new FailureLog((failure) => reproduceOf(failure, commandsOf(storm)));
+  const logNew = (results: readonly SeedResult[]): void => {
+    for (const result of results) if (result.verdict !== 'pass' && isNew(result, storm)) log.add(result);
+  };
   return {
     ...project.workers,
     catalogue,
@@ -81,9 +88,18 @@ function optionsOf(storm: Begun, pool: WatchedPool, show: () => void, coverage: 
     // With --fail-fast, a failure on another machine ends the storm here too.
     ...(shared === undefined ? {} : { source: { take: (mayBegin) => shared.take(() => mayBegin() && !mustStop(storm)) } }),
     ...(plan.guided === undefined ? {} : { source: new GuidedBatches(plan, catalogue, done, batchSize(failFast)) }),
-    ...(budgetMs === undefined ? {} : { budgetMs }),
+    msLeft: () => budget.msForSeeds(gathered.tally.failed > 0),
     ...(coverage === undefined ? {} : { onCodeCounts: (counts) => coverage.add(counts) }),
-    onResults: (batch, visits) => gather(batch, visits, storm, show),
+    onUnconfirmed(failure) {
+      // The command of a guided run needs its saved case.
+      if (failure.case !== undefined) return;
+      logNew([failure]);
+      gathered.keepUnconfirmed(failure);
+    },
+    onResults(batch, visits) {
+      logNew(batch);
+      return gather(batch, visits, storm, show);
+    },
   };
 }
 

@@ -60,7 +60,7 @@ export class Bits {
 
   /** In ascending order. */
   forEach(visit: (id: number) => void): void {
-    for (let at = 0; at < this.words.length; at++) visitWord(at, this.words[at] ?? 0, visit);
+    forEachIn(this.words, visit);
   }
 
   /** Adds the members of a set of the same size, given by its words. Returns those that are new, in ascending order. */
@@ -80,6 +80,11 @@ export class Bits {
   get bytes(): number {
     return this.words.byteLength;
   }
+}
+
+/** Visits the members of a set that is given by its words, in ascending order. */
+export function forEachIn(words: Uint32Array, visit: (id: number) => void): void {
+  for (let at = 0; at < words.length; at++) visitWord(at, words[at] ?? 0, visit);
 }
 
 function visitWord(at: number, word: number, visit: (id: number) => void): void {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { Bits } from './bits.js';
-import { VISITS_SCHEMA, VisitCounts } from './visits.js';
+import { packedVisits, VISITS_SCHEMA, VisitCounts } from './visits.js';
 import type { Coverage } from './findings.js';
 
 const run = (states: number[], steps: number[] = []): ReadonlyMap<string, Coverage> =>
@@ -13,7 +13,7 @@ function addedUp(batches: readonly NumberedRun[][]): VisitCounts {
   const all = new VisitCounts();
   for (const batch of batches) {
     const counts = new VisitCounts();
-    for (const one of batch) counts.addRun(...one);
+    for (const one of batch) counts.addPacked(packedVisits(...one));
     all.add(counts.visits());
   }
   return all;
@@ -34,16 +34,6 @@ test('the sum does not depend on the division into batches or on their order', (
   }
 });
 
-test('packed counts add what their lists add', () => {
-  const [byLists, byTables] = [new VisitCounts(), new VisitCounts()];
-  for (const batch of [[[4, run([])] as const], [a], [a], [b, c], [c, [3, run([2, 3], [8])] as const], [a, b]]) {
-    const counts = new VisitCounts();
-    for (const one of batch) counts.addRun(...one);
-    expect(byTables.addPacked(structuredClone(counts.packed()))).toEqual(byLists.add(counts.visits()));
-  }
-  expect(byTables.visits()).toEqual(byLists.visits());
-});
-
 test('a new module is returned, even without visits', () => {
   const [all, again] = [new VisitCounts(), new VisitCounts()];
   again.add(all.add(addedUp([[[0, run([])]]]).visits()));
@@ -55,9 +45,7 @@ test('the sum of all returned parts is the complete sum, also as JSON', () => {
   const all = new VisitCounts();
   const again = new VisitCounts();
   for (const one of [a, b, a, c, b, [3, run([2, 4])] as const]) {
-    const counts = new VisitCounts();
-    counts.addRun(...one);
-    const news = all.add(counts.visits());
+    const news = all.addPacked(structuredClone(packedVisits(...one)));
     again.add(VISITS_SCHEMA.array().parse(JSON.parse(JSON.stringify(news))));
   }
   expect(again.visits()).toEqual(all.visits());
@@ -70,7 +58,7 @@ test('counts of another graph replace those of an earlier one, and damaged ones 
   const all = addedUp([[a]]);
   const other = new Map([['Door', { states: new Bits(6), steps: new Bits(9), certain: new Bits(6) }]]);
   const counts = new VisitCounts();
-  counts.addRun(1, other);
+  counts.addPacked(packedVisits(1, other));
   const replaced = addedUp([[a]]);
   replaced.add(counts.visits());
   expect(replaced.visits()).toEqual(counts.visits());

@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import type { SpecFigures } from '../../../reports/storm-report.js';
-import { Bits } from './bits.js';
+import { Bits, forEachIn } from './bits.js';
 import type { Coverage } from './findings.js';
 
 const ids = z.array(z.int().min(0));
@@ -24,16 +24,29 @@ export const VISITS_SCHEMA = z.strictObject({
 /** What some runs visited of a module, as numbers of states and steps in its graph. */
 export type Visits = z.infer<typeof VISITS_SCHEMA>;
 
-/** The same as tables of fixed size, which pass between threads much faster than lists of numbers. */
+/** What one run visited, as the words of bit sets, which pass between threads much faster than lists of numbers. */
 export interface PackedVisits {
   readonly module: string;
+  /** The unique number of the run. */
+  readonly run: number;
+  readonly statesReachable: number;
   readonly transitionsReachable: number;
-  /** For each state the run that visited it, `NOBODY` or `MANY`. */
-  readonly visitors: Uint32Array;
-  /** Words of bit sets. */
+  readonly states: Uint32Array;
   readonly transitions: Uint32Array;
   readonly certain: Uint32Array;
 }
+
+/** It copies the words, which may be views of a larger store. */
+export const packedVisits = (run: number, coverage: ReadonlyMap<string, Coverage>): PackedVisits[] =>
+  [...coverage].map(([module, { states, steps, certain }]) => ({
+    module,
+    run,
+    statesReachable: states.size,
+    transitionsReachable: steps.size,
+    states: states.words.slice(),
+    transitions: steps.words.slice(),
+    certain: certain.words.slice(),
+  }));
 
 /** The indexes of this value. An iterator would allocate a pair for each of hundreds of thousands of values. */
 function indexesOf(values: Uint32Array, wanted: number): number[] {
@@ -104,19 +117,6 @@ class Visitors {
     }
     return sortedByRun(runs);
   }
-
-  /** Adds the visitors of other runs, and returns those that changed something. */
-  addAll(visitors: Uint32Array): Pick<Visits, 'states' | 'alone'> {
-    const states: number[] = [];
-    const runs = new Map<number, number[]>();
-    for (let id = 0; id < visitors.length; id++) {
-      const visitor = visitors[id] ?? NOBODY;
-      if (visitor === MANY) {
-        if (this.addMany(id)) states.push(id);
-      } else if (visitor !== NOBODY && this.add(id, visitor)) addTo(runs, visitor, id);
-    }
-    return { states, alone: sortedByRun(runs) };
-  }
 }
 
 function addTo(runs: Map<number, number[]>, run: number, id: number): void {
@@ -142,16 +142,6 @@ interface ModuleCounts {
 export class VisitCounts {
   readonly #modules = new Map<string, ModuleCounts>();
 
-  /** Adds the coverage of one run; `run` is its unique number. */
-  addRun(run: number, coverage: ReadonlyMap<string, Coverage>): void {
-    for (const [module, { states, steps, certain }] of coverage) {
-      const counts = this.#of(module, states.size, steps.size);
-      states.forEach((id) => counts.states.add(id, run));
-      counts.transitions.union(steps);
-      counts.certain.union(certain);
-    }
-  }
-
   /**
    * Adds counts of other runs, and returns only what is new. The sum of all returned parts equals the sum of all counts. Throws RangeError
    * when the counts belong to another graph.
@@ -173,32 +163,24 @@ export class VisitCounts {
     });
   }
 
-  /** Like `add`, for what `packed` has returned. */
+  /** Like `add`, for single runs. */
   addPacked(packed: readonly PackedVisits[]): Visits[] {
-    return packed.flatMap(({ module, transitionsReachable, visitors, transitions, certain }) => {
+    return packed.flatMap(({ module, run, statesReachable, transitionsReachable, states, transitions, certain }) => {
       const isFirst = !this.#modules.has(module);
-      const counts = this.#of(module, visitors.length, transitionsReachable);
+      const counts = this.#of(module, statesReachable, transitionsReachable);
+      const changed: number[] = [];
+      forEachIn(states, (id) => counts.states.add(id, run) && changed.push(id));
       const added = {
         module,
-        statesReachable: visitors.length,
+        statesReachable,
         transitionsReachable,
-        ...counts.states.addAll(visitors),
+        states: [],
+        alone: changed.length === 0 ? [] : [{ run, states: changed }],
         transitions: counts.transitions.addWords(transitions),
         certain: counts.certain.addWords(certain),
       };
       return isFirst || !isEmpty(added) ? [added] : [];
     });
-  }
-
-  /** Shares its memory with these counts. */
-  packed(): PackedVisits[] {
-    return [...this.#modules].map(([module, { states, transitions, certain }]) => ({
-      module,
-      transitionsReachable: transitions.size,
-      visitors: states.visitors,
-      transitions: transitions.words,
-      certain: certain.words,
-    }));
   }
 
   visits(): Visits[] {

@@ -15,6 +15,7 @@ import { writeResult } from '../../../files/write-whole.js';
 import type { Found } from '../findings.js';
 import type { Order, Recorded } from '../running/order.js';
 import { type Cell, type Race, scriptOf } from './script.js';
+import { refuseForeign } from '../../../files/foreign-files.js';
 
 type Execute = (order: Order) => Promise<Recorded>;
 type Refusal = string;
@@ -95,6 +96,7 @@ export async function writeConfirmation(found: Found, path: string, execute: Exe
   const made = await textOf(found, execute);
   if (typeof made === 'string') return printable(`${found.finding.id} has no script: ${made}`);
   const file = path.replace(/\.json$/, '.confirm.mjs');
+  refuseForeign(file);
   ignoreInGit(dirname(file), ['*.confirm.mjs']);
   await writeResult(file, 'script', made.script);
   return `${printable(found.finding.id)}: ${shellCommand(['node', pathWord(file)])} --url URL --database URL --overwrite NAME`;

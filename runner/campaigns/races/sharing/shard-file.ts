@@ -13,6 +13,7 @@ import { digestOfData, type Identity } from './identity.js';
 import { restored } from '../../../../src/core/secrets/references.js';
 import { exact } from '../../../../src/core/secrets/exact-text.js';
 import { upgradedShard } from '../../../stored/shard.js';
+import { isForeign, refuseForeign } from '../../../files/foreign-files.js';
 
 const FORMAT = { format: 'kelpie-dst-races-shard', version: 1 } as const;
 const ENVELOPE = z.object({ format: z.literal(FORMAT.format), version: z.literal(FORMAT.version), digest: z.string(), shard: z.unknown() });
@@ -46,8 +47,10 @@ const pathIn = (directory: string): string => join(directory, 'shard.json');
 
 export const hasShard = (directory: string): boolean => existsSync(pathIn(directory));
 
-export async function removeShard(directory: string): Promise<void> {
-  if (!hasShard(directory)) return;
+/** @param writesOne whether this search is a shard */
+export async function removeShard(directory: string, writesOne: boolean): Promise<void> {
+  if (writesOne) refuseForeign(pathIn(directory));
+  if (!hasShard(directory) || isForeign(pathIn(directory))) return;
   await rm(pathIn(directory)).catch((error: unknown) => {
     throw unwritten(pathIn(directory), 'shard', error);
   });
