@@ -12,6 +12,8 @@ export default simulation('slow', { faults: 'none', timeoutMs: 1e9 }, async (sim
   sim.assert(lot !== 759, 'the tally is wrong');
   if (lot === 202) for (;;) await sim.sleep(1).then(() => Buffer.alloc(1_000_000, 1));
 });`,
+  'wrong.sim.js': `import { simulation } from 'kelpie-dst';
+export default simulation('wrong', async (sim) => sim.assert(false, 'it is wrong'));`,
 });
 afterAll(() => project.remove());
 
@@ -48,7 +50,7 @@ test('the budget ends a seed that is under way, and names it', { timeout: 120_00
 });
 
 test('a logged command needs only another verb', { timeout: 120_000 }, () => {
-  const flags = '--scenario ./slow.sim.js --seed 2 --profile all --strategy pos --sim-time 3s --hang-timeout 30s';
+  const flags = '--scenario ./wrong.sim.js --seed 2 --profile all --strategy pos --sim-time 3s --hang-timeout 30s';
   const ran = project.shell(`kelpie-dst run ${flags} --no-explain`).output;
   const [, hash] = /\b([\da-f]{16})\b/.exec(project.shell(`kelpie-dst run ${flags} --json`).output.split('"traceHash"')[1]);
   expect(ran).toMatch(/shrink 2 --scenario .* --profile all --strategy pos --sim-time 3s/);

@@ -1,11 +1,15 @@
+// @own-process ws must fill its pool of masks within a run
 import { once } from 'node:events';
 import { expect, test } from 'vitest';
-import { WebSocket, WebSocketServer } from 'ws';
 import { draw } from '../../../runner/cases/draw.js';
 import { simulation } from '../../node/simulation.js';
 import { simulate } from '../simulate.js';
+import { keepStandIns } from './guard.js';
 
-// @own-process ws must fill its pool of masks within a run
+// As `kelpie-dst/vitest` does, before ws takes its functions from node:crypto.
+keepStandIns();
+const { WebSocket, WebSocketServer } = await import('ws');
+
 test('runs that share the package ws repeat', async () => {
   const scenario = simulation('echo', async (sim) => {
     const serve = () => void new WebSocketServer({ port: 80 }).on('connection', (peer) => peer.on('message', (data) => peer.send(data)));
