@@ -13,6 +13,8 @@ const FINISHED: readonly string[] = [
   'stop_sequence',
   'end_turn',
   'tool_use',
+  'complete',
+  'tool_call',
 ];
 /** The calls for one message must fit into one response of its agent. */
 const KEPT_BYTES_MAX = 128_000;

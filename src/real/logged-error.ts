@@ -1,5 +1,5 @@
 /** What the log shows of an error. Its other fields stay out, since the errors of HTTP clients carry their requests with all credentials. */
-import { withoutUrlCredentials } from '../core/url-credentials.js';
+import { withoutQuotedCredentials } from '../core/quoted-credentials.js';
 import { messageOf } from '../core/values.js';
 
 /** A message may quote a whole argument. */
@@ -17,10 +17,14 @@ export interface LoggedError {
 
 export function loggedError(thrown: unknown, causes: number = CAUSES_MAX): LoggedError {
   const isError = thrown instanceof Error;
-  const { code, cause, stack = '' }: { readonly code?: unknown; readonly cause?: unknown; readonly stack?: unknown } = isError ? thrown : {};
+  const {
+    code,
+    cause,
+    stack = '',
+  }: { readonly code?: unknown; readonly cause?: unknown; readonly stack?: unknown } = isError ? thrown : {};
   return {
     name: isError ? thrown.name : typeof thrown,
-    message: withoutUrlCredentials(textOf(thrown)).slice(0, TEXT_LENGTH_MAX),
+    message: withoutQuotedCredentials(textOf(thrown)).slice(0, TEXT_LENGTH_MAX),
     ...((typeof code === 'string' || typeof code === 'number') && { code }),
     stack: (String(stack).match(/^ +at .*/gm) ?? []).join('\n').slice(0, TEXT_LENGTH_MAX),
     ...(cause !== undefined && causes > 0 && { cause: loggedError(cause, causes - 1) }),

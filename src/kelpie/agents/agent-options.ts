@@ -45,7 +45,8 @@ const AGENT_DEFAULTS: AgentOptions = {
   peerMicros: 30_000_000,
   peerTries: 4,
   conversationBytesMax: MESSAGE_BYTES_MAX,
-  askMicros: 120_000_000,
+  // Longer than the other agent waits for its model.
+  askMicros: 900_000_000,
   drainMicros: 30_000_000,
   journalKeptMicros: WAL_KEPT_MICROS,
   journalSegmentBytes: 1_000_000,

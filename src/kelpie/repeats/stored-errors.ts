@@ -3,7 +3,7 @@
  * are kept too. Objects inside it are not: the errors of HTTP clients carry their requests, with all credentials.
  */
 import { credentialsIn } from '../../core/secrets/named-values.js';
-import { withoutUrlCredentials } from '../../core/url-credentials.js';
+import { withoutQuotedCredentials } from '../../core/quoted-credentials.js';
 import { KelpieError } from '../values/errors.js';
 import type { JournalEntry } from './journal-entries.js';
 
@@ -35,7 +35,7 @@ export function repeatedError({ error, cause }: Pick<JournalEntry, 'error' | 'ca
 }
 
 function simpleValue(value: unknown, mask: Mask): unknown {
-  if (typeof value === 'string') return mask(withoutUrlCredentials(value)).slice(0, STRING_LENGTH_MAX);
+  if (typeof value === 'string') return mask(withoutQuotedCredentials(value)).slice(0, STRING_LENGTH_MAX);
   return value === null || typeof value === 'number' || typeof value === 'boolean' ? value : undefined;
 }
 

@@ -3,7 +3,7 @@
  */
 import { rejectInput, wrongOption } from '../../core/options.js';
 import type { NodeId } from '../../core/ports.js';
-import { withoutUrlCredentials } from '../../core/url-credentials.js';
+import { withoutQuotedCredentials } from '../../core/quoted-credentials.js';
 import { messageOf } from '../../core/values.js';
 
 /**
@@ -73,7 +73,7 @@ export interface KelpieErrorOptions {
 }
 
 /**
- * The failure of a call. Actors throw it to reject one. In its message, the password and the query of a URL are masked.
+ * The failure of a call. Actors throw it to reject one. Credentials in its message, such as the password of a URL, are masked.
  * @example
  * throw new KelpieError('invalid-argument', 'the count must be positive');
  */
@@ -92,7 +92,7 @@ export class KelpieError extends Error {
   ) {
     // Programs without types may pass anything.
     super(
-      typeof message === 'string' ? withoutUrlCredentials(message) : message,
+      typeof message === 'string' ? withoutQuotedCredentials(message) : message,
       options.cause === undefined ? undefined : { cause: options.cause },
     );
     this.chain = options.chain;

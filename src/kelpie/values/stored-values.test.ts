@@ -27,6 +27,9 @@ class Money {
   cents = 1;
 }
 
+const cycle = {};
+cycle.self = cycle;
+
 test.each([
   [{ rows: [{ price: new Money() }] }, 'the Money in rows[0].price'],
   [{ at: new Date(Number.NaN) }, 'the invalid Date in at'],
@@ -35,6 +38,8 @@ test.each([
   [[1, undefined], 'the undefined in [1]'],
   [{ own: { toJSON: () => 1 } }, 'the object with toJSON in own'],
   [{ mean: Number.NaN }, 'the NaN in mean'],
+  [{ ids: [1n] }, 'the bigint in ids[0]'],
+  [cycle, "property 'self' closes the circle"],
   [new Set(), 'the Set would be lost'],
 ])('%o is rejected with its path', (value, problem) => {
   expect(() => toStoredText(value, 'the state')).toThrow(problem);

@@ -39,17 +39,28 @@ class Survey {
 
   constructor(readonly allowsInstances: boolean) {}
 
-  keeps(value: unknown): boolean {
+  /** Throws for a cycle, and for a value that is nested too deeply. */
+  keepsAll(value: unknown): boolean {
+    try {
+      return this.#keeps(value);
+    } catch (error) {
+      // Its error names the path of a cycle.
+      JSON.stringify(value);
+      throw error;
+    }
+  }
+
+  #keeps(value: unknown): boolean {
     if (typeof value === 'string' || typeof value === 'boolean' || value === null || Number.isFinite(value)) return true;
     if (Array.isArray(value)) {
-      for (let at = 0; at < value.length; at++) if (!this.keeps(value[at])) return this.#within(`[${at}]`);
+      for (let at = 0; at < value.length; at++) if (!this.#keeps(value[at])) return this.#within(`[${at}]`);
       return true;
     }
     const hasOwnForm = isObject(value) && typeof (value as { readonly toJSON?: unknown }).toJSON === 'function';
     if (!hasOwnForm && (isPlainObject(value) || (this.allowsInstances && tagOf(value) === 'Object'))) {
       const fields = value as Readonly<Record<string, unknown>>;
       for (const name in fields) {
-        if (fields[name] !== undefined && Object.hasOwn(fields, name) && !this.keeps(fields[name])) return this.#within(`.${name}`);
+        if (fields[name] !== undefined && Object.hasOwn(fields, name) && !this.#keeps(fields[name])) return this.#within(`.${name}`);
       }
       return true;
     }
@@ -95,9 +106,10 @@ export function toStoredText(given: unknown, what: string, allowsInstances = fal
   const value = given ?? null;
   const survey = new Survey(allowsInstances);
   try {
-    // It comes first, since it finds cycles. Either may exhaust the stack on a deeply nested value.
-    const text = JSON.stringify(value);
-    if (survey.keeps(value)) return survey.hasDates ? withDates(value, markerFor(text)) : text;
+    if (survey.keepsAll(value)) {
+      const text = JSON.stringify(value);
+      return survey.hasDates ? withDates(value, markerFor(text)) : text;
+    }
   } catch (error) {
     throw new KelpieError('invalid-argument', `${what} must be plain JSON: ${messageOf(error)}`);
   }

@@ -1,0 +1,18 @@
+/** Errors of clients quote their requests. This masks what is a credential by its form alone, so it needs no knowledge of the process. */
+import { MASK } from './secrets/known-secrets.js';
+
+const URL_REST = /:\/\/[^\s"<>]+/g;
+/** A password may contain `@`: the last one before the path ends it. */
+const USER_INFO = /^:\/\/[^/]*@/;
+/** Any value of a query may be a key, whatever its name is. */
+const QUERY_VALUE = /([?&;][^=?&;#]+=)[^&;#']+/g;
+/** "Basic authentication" is no header. */
+const AUTHORIZATION = /\b((?:Bearer|Basic) )(?![A-Z]?[a-z-]{1,15}\.?(?![\w+/=.~-]))[\w+/=.~-]{8,}/g;
+/** As in the connection strings of PostgreSQL and ODBC. */
+const PASSWORD = /\b((?:password|pwd)=)[^\s;&"']+/gi;
+
+export const withoutQuotedCredentials = (text: string): string =>
+  text
+    .replace(URL_REST, (rest) => rest.replace(USER_INFO, `://${MASK}@`).replace(QUERY_VALUE, `$1${MASK}`))
+    .replace(AUTHORIZATION, `$1${MASK}`)
+    .replace(PASSWORD, `$1${MASK}`);
