@@ -92,6 +92,12 @@ test('a named fault without a target leaves a storm of 20 runs undecided', async
   expect((await stormOf(make(), 4)).code).toBe(0);
 });
 
+test('so does a test with one that no seed can even generate', async () => {
+  const scenario = simulation('s', { faults: ['crash/rare-steps'] }, (sim) => sim.sleep(10));
+  await expect(checkSeeds(scenario, { seeds: 1 }, {})).rejects.toThrow('crash/rare-steps had nothing to act on');
+  for (const faults of ['none', 'swarm'] as const) expect(await checkSeeds(scenario, { seeds: 20, faults }, {})).toBeUndefined();
+});
+
 test('an idle invariant of the config counts only in a storm of the whole project', async () => {
   const invariants = [reading('slod')];
   const codeWith = async (isPartial) => (await stormOf(simulation('s', { invariants }, serves), 20, { invariants, isPartial })).code;

@@ -1,6 +1,7 @@
 // @module-tag slow
 import { strictEqual } from 'node:assert';
 import { expect, test } from 'vitest';
+import { z } from 'zod';
 import { faults } from '../../faults/index.js';
 import { draw } from '../../runner/cases/draw.js';
 import { kelpieSimulation } from '../../runner/entries/kelpie-simulation.js';
@@ -28,6 +29,11 @@ test.each([
 ])('a mistake in %s fails the run', async (hook, code, seen) => {
   const { violations } = await runWith(() => ({ [hook]: code }));
   expect(violations).toMatchObject([{ invariant: 'hooks-have-no-mistakes', seen: expect.stringMatching(seen) }]);
+});
+
+test('a reminder that writes a field which its schema lacks fails the run', async () => {
+  const { violations } = await runWith(() => ({ stateSchema: z.object({}), onReminder: (ctx) => void (ctx.state.coupon = 'spring') }));
+  expect(violations).toMatchObject([{ invariant: 'hooks-have-no-mistakes', seen: expect.stringContaining('the field coupon') }]);
 });
 
 test.each([

@@ -8,6 +8,7 @@ import { isProgrammingError } from '../../src/core/programming-errors.js';
 import { keepEvidence, placeEvidence } from '../../src/simulation-api/checks.js';
 import { isAssertion } from '../../src/simulation-api/running-checks.js';
 import type { Caveat } from '../../src/core/run.js';
+import { UnknownFieldError } from '../../src/kelpie/actor/state-schema.js';
 import { isRetriable, type KelpieErrorData } from '../../src/kelpie/values/errors.js';
 import type { ActorRef } from '../../src/kelpie/values/ids.js';
 import type { CallForReminder } from '../../src/kelpie/reminders/reminders.js';
@@ -46,7 +47,8 @@ export type JudgeThrown = (actor: ActorRef, hook: string, error: unknown) => voi
 export const failingOnMistakes =
   (tracer: Tracer, environment: Environment | undefined): JudgeThrown =>
   ({ namespace }, hook, error) => {
-    if (!Object.hasOwn(EFFECTS, hook) || !(isAssertion(error) || isProgrammingError(error, environment?.placeOf))) return;
+    if (!Object.hasOwn(EFFECTS, hook)) return;
+    if (!(isAssertion(error) || error instanceof UnknownFieldError || isProgrammingError(error, environment?.placeOf))) return;
     const seen = `${hook} of ${namespace} threw ${String(error)}`;
     const failure = {
       type: 'check.failed',

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { runInThisContext } from 'node:vm';
 import { expect, test } from 'vitest';
 import { projectWith } from '../node/loader/fixtures/projects.js';
 import { placeOf } from '../node/places/place.js';
@@ -37,13 +38,23 @@ test.each([
   'Map.prototype.get.call({})',
   'missing',
 ])("the engine's error for %s is a programming error", (code) => {
-  expect(isProgrammingError(thrownBy(new Function(`'use strict'; ${code}`) as never), undefined)).toBe(true);
+  expect(
+    isProgrammingError(
+      thrownBy(() => runInThisContext(`'use strict'; { ${code} }`)),
+      undefined,
+    ),
+  ).toBe(true);
 });
 
 test.each(["throw new TypeError('cents must be a number')", "new URL('no address')", "JSON.parse('{')", 'throw 1'])(
   'that of %s is none',
   (code) => {
-    expect(isProgrammingError(thrownBy(new Function(code) as never), undefined)).toBe(false);
+    expect(
+      isProgrammingError(
+        thrownBy(() => runInThisContext(code)),
+        undefined,
+      ),
+    ).toBe(false);
   },
 );
 

@@ -1,3 +1,4 @@
+import { runInThisContext } from 'node:vm';
 import { expect, test } from 'vitest';
 import { checkSeeds } from '../../runner/testing/check-seeds.js';
 import { NotReadyError, type Sim } from './sim.js';
@@ -132,7 +133,7 @@ test('a coverage goal is reached without a condition or with a truthy one, and n
 test.each<[string, (body) => unknown, string | undefined]>([
   ['reads a property of undefined', (body) => body.missing.field, 'TypeError: Cannot read properties'],
   ['calls what is no function', (body) => body.trim(), 'TypeError: body.trim is not a function'],
-  ['uses an unknown name', () => new Function('return missing')(), 'ReferenceError'],
+  ['uses an unknown name', () => runInThisContext('missing'), 'ReferenceError'],
   ['rejects its input', () => Promise.reject(new TypeError('cents must be a string')), undefined],
 ])('a request handler that %s', async (_name, handler, seen) => {
   const scenario = simulation('expecting', async (sim) => {

@@ -6,6 +6,9 @@ import type { Sim } from './sim.js';
 const SOON = { withinMs: 1_000 };
 const never = () => false;
 
+/** As `forEach` does with an async callback. */
+const dropping = <T>(items: readonly T[], work: (item: T) => Promise<unknown>): void => items.forEach((item) => void work(item));
+
 async function outcomeOf(program: (sim: Sim, server) => unknown): Promise<string> {
   const scenario = simulation('leaves work', async (sim) => {
     await program(
@@ -34,13 +37,13 @@ test.each<[string, (sim: Sim, server) => unknown, RegExp]>([
   ['a wait of such a client', (sim) => void sim.host('ann', () => sim.eventually('paid', never, SOON)), /^seed 0: it did not happen/],
   [
     'the callbacks of forEach',
-    (sim) => sim.host('ann', async (host) => [2, 3].forEach(doubles(sim, host))).finished,
+    (sim) => sim.host('ann', async (host) => dropping([2, 3], doubles(sim, host))).finished,
     /^seed 0: not doubled/,
   ],
   ['a wait', (sim) => void sim.eventually('paid', never, { withinMs: 600_000, intervalMs: 10_000 }), /'paid'\) was still waiting/],
   [
     'a wait in a callback',
-    (sim) => ['paid'].forEach(async (name) => await sim.eventually(name, never, SOON)),
+    (sim) => dropping(['paid'], async (name) => await sim.eventually(name, never, SOON)),
     /'paid'\) was still waiting/,
   ],
   [
@@ -52,7 +55,7 @@ test.each<[string, (sim: Sim, server) => unknown, RegExp]>([
 
 test.each<[string, (sim: Sim, server) => unknown]>([
   ['a client whose assertions hold', (sim) => void sim.host('ann', (host) => doubles(sim, host)(2))],
-  ['requests whose assertions hold', (sim) => sim.host('ann', async (host) => [2, 2].forEach(doubles(sim, host))).finished],
+  ['requests whose assertions hold', (sim) => sim.host('ann', async (host) => dropping([2, 2], doubles(sim, host))).finished],
   ['a client that dies of another error', (sim) => void sim.host('ann', (host) => host.request('nobody', 1))],
   [
     'a client whose server it has taken away',

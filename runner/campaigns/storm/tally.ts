@@ -138,8 +138,8 @@ export class Tally {
     const sometimes = Object.fromEntries([...new Set(goals)].sort().map((name) => [name, this.#reached.get(name) ?? 0]));
     const isWhole = catalogue.isPartial !== true && catalogue.scenarios.every(({ id }) => this.#scenarios.has(id));
     const shared = isWhole ? [] : catalogue.invariants.map(({ id }) => id);
-    const { failed, undecided, caveats: unmet } = this.#unmet.shortfall({ scenarios, shared, isTest: false });
-    const caveats = [...this.#caveats.all(), ...unmet, ...replacementCaveats(kinds, acceptance)];
+    const shortfall = this.#unmet.shortfall({ scenarios, shared, isTest: false });
+    const caveats = [...this.#caveats.all(), ...shortfall.caveats, ...replacementCaveats(kinds, acceptance)];
     const steps = this.#steps.figures();
     const needsPass = (id: string): boolean => scenarios.some((one) => one.id === id && one.needsPassingRun !== false);
     const withoutPass = ran.filter(({ id, seeds, failed }) => seeds > 0 && failed === seeds && needsPass(id)).map(({ id }) => id);
@@ -159,8 +159,8 @@ export class Tally {
       failed: this.failed,
       ...(this.#undecided > 0 && { undecided: this.#undecided }),
       ...(withoutPass.length > 0 && { withoutPass }),
-      ...(failed.length > 0 && { failedBeforeSeeds: failed }),
-      ...(undecided.length > 0 && { unjudged: undecided }),
+      ...(shortfall.failed.length > 0 && { failedBeforeSeeds: shortfall.failed }),
+      ...(shortfall.undecided.length > 0 && { unjudged: shortfall.undecided }),
       failures: kinds,
       ...this.#causeFigures(kinds, acceptance),
       faults,

@@ -18,7 +18,11 @@ export interface SchemaContext {
 type StateContext = ActorContext<unknown> & Partial<SchemaContext>;
 
 const isInstance = (value: unknown): value is object =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) && !isDate(value) && (!isPlainObject(value) || typeof value['toJSON'] === 'function');
+  typeof value === 'object' &&
+  value !== null &&
+  !Array.isArray(value) &&
+  !isDate(value) &&
+  (!isPlainObject(value) || typeof value['toJSON'] === 'function');
 const jsonOf = (value: unknown): unknown => (isDate(value) ? value.toJSON() : value);
 
 /** The output of a schema, with the fields that it has left out. */
@@ -38,7 +42,8 @@ class Merge {
   }
 
   #merged(written: unknown, output: unknown, path: string): unknown {
-    if (isInstance(written) && !(isInstance(output) && output.constructor === written.constructor)) throw notKept(this.#what, written, path);
+    if (isInstance(written) && !(isInstance(output) && output.constructor === written.constructor))
+      throw notKept(this.#what, written, path);
     if (isInstance(output)) {
       this.hasInstances = true;
       return output;
@@ -60,6 +65,9 @@ class Merge {
     return output;
   }
 }
+
+/** Code has written a field that its own schema lacks. Unlike a value that the schema rejects, that is never a check on purpose. */
+export class UnknownFieldError extends KelpieError {}
 
 /** The schema of one activation. */
 export class StateSchema {
@@ -90,7 +98,7 @@ export class StateSchema {
     const state = `the state of ${ctx.actor.key}`;
     for (const [name, path] of merge.unknownFields) {
       if (!this.#storedFields.has(name)) {
-        throw new KelpieError('actor-error', `${state} has the field ${path}, which stateSchema lacks; add it to the schema`);
+        throw new UnknownFieldError('actor-error', `${state} has the field ${path}, which stateSchema lacks; add it to the schema`);
       }
       // A schema that renames the field would replace every later write with its stored value.
       if (merge.changed !== undefined) {

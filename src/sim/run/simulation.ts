@@ -353,7 +353,10 @@ export class Simulation<Parts> {
       };
       return learning.learned(await audit.baseline(this.#scenario.convergenceMicros, goOn));
     }
-    const ofFaults = [...askedFaults(this.#case, this.#hasFaultActed()), ...askedTargets(this.#case, this.#plan.awake())];
+    const ofFaults = [
+      ...askedFaults(this.#case, this.#hasFaultActed()),
+      ...askedTargets(this.#case, this.#scenario.faults, this.#plan.awake()),
+    ];
     for (const asked of [...ofFaults, ...this.#deployer.asked()]) this.#stage.asked(asked);
     if (this.#case.rollout !== undefined) this.#judged('rollout', this.#deployer.whyUnchecked());
     const { caveats, failure } = audit.judge(baseline, this.#plan.hasFired || this.#deployer.hasRestartedHosts);
