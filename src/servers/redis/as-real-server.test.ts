@@ -431,6 +431,7 @@ const REAL_PROCESS = {
   expiresAfter: () => undefined,
   caveat: () => undefined,
   judgeRedis: () => undefined,
+  names: { find: () => 'client' },
   ambient: {
     wallMicros: () => Date.now() * 1_000,
     after: (micros: number, callback: () => void) => {
@@ -513,8 +514,11 @@ describe.skipIf(!hasRedis)(NAME, () => {
   );
 });
 
-/** Without ids of connections, and with the elements of sets in one order. */
+/** Without ids of connections and refusals, and with the elements of sets in one order. */
 function comparable(text: string, sent: readonly (readonly string[])[]): readonly string[] {
-  const lines = text.replace(/(\$2\r\nid\r\n):\d+/g, '$1:1').split('\r\n');
+  const lines = text
+    .replace(/(\$2\r\nid\r\n):\d+/g, '$1:1')
+    .replace(/ - host client used .*/g, '')
+    .split('\r\n');
   return sent.some(([name = '']) => UNORDERED.has(name)) ? lines.sort() : lines;
 }

@@ -1,7 +1,9 @@
+import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { expect, test } from 'vitest';
 import { draw } from '../../../runner/cases/draw.js';
+import { projectWith } from '../../node/loader/fixtures/projects.js';
 import { simulation } from '../../node/simulation.js';
 import { simulate } from '../../sim/simulate.js';
 import { redis } from './server.js';
@@ -45,4 +47,21 @@ test.each([
   });
   const { run, refusal } = await simulate(draw(1, scenario, { faults: [] }), { scenario, faults: [] });
   expect([run.verdict, refusal?.split(',')[0]]).toEqual(['crash', expected]);
+});
+
+test('a client that prints that error and exits is refused too', async () => {
+  const project = projectWith({
+    'package.json': '{}',
+    'app.js': `require('node:net').connect(6379, 'redis').on('data', (reply) => {
+      console.error(String(reply));
+      process.exit(1);
+    }).write('SETBIT seen 7 1\\r\\n');`,
+  });
+  const scenario = simulation('gaps', async (sim) => {
+    await sim.host('redis', redis()).listening();
+    sim.host('client', join(project, 'app.js'));
+    await sim.sleep(1_000);
+  });
+  const { run, refusal } = await simulate(draw(1, scenario, { faults: [] }), { scenario, faults: [] });
+  expect(refusal, run.reason).toMatch(/^host client used the Redis command SETBIT/);
 });

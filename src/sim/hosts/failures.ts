@@ -143,7 +143,8 @@ export class Failures {
     }
     const why = exitText(code, machine.logs.at(-1));
     if (!process.stopping) this.#options.ledger?.failed(process, why);
-    if (!staysDown) this.#restartsAfterExit(process, machine, why);
+    if (this.#diedOfRefusal(process, machine)) this.#options.failRun(`${process.node} ended with ${why}`);
+    else if (!staysDown) this.#restartsAfterExit(process, why);
     else if (!process.stopping) this.#endedWithFailure(machine, code);
     return staysDown;
   }
@@ -163,14 +164,17 @@ export class Failures {
       };
   }
 
-  #restartsAfterExit(process: Process, { logs }: Machine, why: string): void {
-    const handled = this.#lastUncaught(process);
-    // A program may print a refusal and do without the function. It has died of one only if it exits in the same step.
+  /** A program may print a refusal and do without the function. It has died of one only if it exits in the same step. */
+  #diedOfRefusal(process: Process, { logs }: Machine): boolean {
     const printed = process.refusedInStep === process.steps ? logs.slice(-PRINTED_ERROR_LINES_MAX) : [];
-    this.refusal ??= refusalIn([handled ?? '', ...printed].join('\n'));
-    if (this.refusal !== undefined) this.#options.failRun(`${process.node} ended with ${why}`);
+    this.refusal ??= refusalIn([this.#lastUncaught(process) ?? '', ...printed].join('\n'));
+    return this.refusal !== undefined;
+  }
+
+  #restartsAfterExit(process: Process, why: string): void {
+    const handled = this.#lastUncaught(process);
     // To die of SIGTERM is no failure.
-    else if (handled === undefined ? !process.stopping : this.#reportUncaught(process, handled)) this.#restarts(process, why);
+    if (handled === undefined ? !process.stopping : this.#reportUncaught(process, handled)) this.#restarts(process, why);
   }
 
   /** The error for which a handler ends the process now, if any. */

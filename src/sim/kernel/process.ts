@@ -47,7 +47,7 @@ export class Process implements Incarnation {
   /** Time and randomness for code that does not use its platform. Created on first use. */
   ambient: Ambient | undefined;
   running: RunningProcess | undefined;
-  /** The latest of its steps in which it used a function that cannot be simulated. */
+  /** The latest of its steps in which it printed a refusal. */
   refusedInStep: number | undefined;
   presence: Presence | undefined;
   /** See `RunningProcess.turnsRealLoop`. */
