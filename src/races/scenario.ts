@@ -284,7 +284,7 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
     events: describing(SENTENCES, (type) => (type === 'races.end' ? 20 : 60)),
     client,
     settled: () => current.playing?.stage.rules?.onPause(),
-    serve: base.serve as never,
+    serve: base.serve,
     // Trials leave requests unanswered on purpose, and judge the responses themselves.
     auditBaseline: undefined,
     judgesRestarts: true,

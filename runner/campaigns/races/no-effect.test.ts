@@ -1,4 +1,5 @@
 // @module-tag slow
+// @without-recorded-runs
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { projectWith } from '../../../src/node/loader/fixtures/projects.js';
