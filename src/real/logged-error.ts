@@ -34,7 +34,8 @@ export function loggedError(thrown: unknown, causes: number = CAUSES_MAX): Logge
 /** Code may throw a value of its caller, such as `{ "toString": 1 }`. */
 function textOf(thrown: unknown): string {
   try {
-    return messageOf(thrown);
+    const message: unknown = messageOf(thrown);
+    return String(message);
   } catch {
     return 'a value that cannot be converted to a string';
   }
