@@ -20,6 +20,7 @@ import {
   packages,
   parts,
   type Registered,
+  releases,
   strangers,
   unjudged,
   withoutComments,
@@ -135,6 +136,7 @@ describe('this project', () => {
     expect(operators(project, catalogue.invariants, UNWRITTEN_SPECS)).toEqual(NONE);
   });
   test('checks runs against every invariant that a spec checks', () => expect(unjudged(project, catalogue.invariants)).toEqual(NONE));
+  test('names releases only where stored data is upgraded', () => expect(releases(project)).toEqual(NONE));
   test('contains nothing that exists on one machine only', () => expect(workplace(project)).toEqual(NONE));
 });
 
@@ -278,6 +280,12 @@ describe('a planted violation is found:', () => {
     [joined('registry=https:', '//mirror.example/npm/'), 'mirror.example'],
     [joined('//mirror.example/:_auth', 'Token=abc'), 'credential'],
   ])('something of one machine: %s', (text, why) => expect(workplace(planted('notes.md', text)).join()).toContain(why));
+
+  test('a release outside the upgrades, but not an address or the version of a package', () => {
+    expect(releases(planted('src/kelpie/node.ts', '// Nodes of 0.8.0.')).join()).toContain('names the release 0.8.0');
+    expect(releases(planted('runner/stored/case.ts', '// Cases of 0.8.0.'))).toEqual(NONE);
+    expect(releases(planted('src/kelpie/node.ts', "['10.0.1.2', '0.1.0.4', 'swim@0.6.0', 0.5]"))).toEqual(NONE);
+  });
 
   test('but not the public registry, or a path inside the project', () => {
     expect(workplace(planted('package-lock.json', '"resolved": "https://registry.npmjs.org/yargs.tgz"'))).toEqual(NONE);

@@ -204,6 +204,20 @@ function checkedBy(configuration: string, sections = /^(?:INVARIANTS?|PROPERTY|P
   return names;
 }
 
+/** They upgrade stored data. */
+const UPGRADES = ['runner/stored/', 'src/kelpie/storage/upgrade.ts'];
+/** They name versions of PGlite. */
+const OF_OTHER_PACKAGES = ['src/servers/postgres/'];
+
+/** Rule: only the code that upgrades stored data names a release. The rest knows today's form alone. */
+export function releases(files: readonly SourceFile[]): Finding[] {
+  return shipped(files).flatMap(({ path, text }) => {
+    const [release] = /(?<![\w.@^~/-])0\.[1-9]\d?\.\d+(?!\.?\d)/.exec(text) ?? [];
+    if (release === undefined || isUnder(path, [...UPGRADES, ...OF_OTHER_PACKAGES])) return [];
+    return [`${path} names the release ${release}; upgrade its data in ${UPGRADES.join(' or ')}, and describe only today's form here`];
+  });
+}
+
 /** Rule: no file contains a path, a package registry or a credential of somebody's machine. */
 export function workplace(files: readonly SourceFile[]): Finding[] {
   const findings: Finding[] = [];

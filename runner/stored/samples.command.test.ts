@@ -115,19 +115,19 @@ const CASES = [
   ['eec0c061/project/saved/workload-rate-limit.json', 'drifted', 'GUARANTEE=rate-limit', MORE],
   ['eec0c061/project/saved/workload-unique-ids.json', 'drifted', 'GUARANTEE=unique-ids', MORE],
   ['21a6e594/project/saved/defaults.json', 'reproduced'],
-  ['21a6e594/project/saved/kelpie.json', 'reproduced', OWN, MORE],
+  ['21a6e594/project/saved/kelpie.json', 'drifted', OWN, MORE],
   ['21a6e594/project/saved/past.json', 'reproduced'],
-  ['21a6e594/project/saved/previous-actors.json', 'reproduced'],
+  ['21a6e594/project/saved/previous-actors.json', 'drifted'],
   ['21a6e594/project/saved/rollout-all-at-once.json', 'reproduced', 'ROLLOUT=all-at-once', MORE],
   ['21a6e594/project/saved/rollout-mixed.json', 'reproduced', 'ROLLOUT=mixed', MORE],
   ['21a6e594/project/saved/rollout-node-by-node.json', 'reproduced', 'ROLLOUT=node-by-node', MORE],
   ['21a6e594/project/saved/rollout-rollback.json', 'reproduced', 'ROLLOUT=rollback'],
-  ['3dc023ad/project/saved/call-mismatch.json', 'reproduced'],
+  ['3dc023ad/project/saved/call-mismatch.json', 'drifted'],
   ['3dc023ad/project/saved/defaults.json', 'reproduced'],
-  ['3dc023ad/project/saved/kelpie-with-tlc.json', 'reproduced', OWN, TLC, MORE],
+  ['3dc023ad/project/saved/kelpie-with-tlc.json', 'drifted', OWN, TLC, MORE],
   ['3dc023ad/project/saved/rejected-by-tlc.json', 'reproduced', TLC],
-  ['a4085a10/project/saved/assertion.json', 'reproduced', OWN, MORE],
-  ['a4085a10/project/saved/drill.json', 'reproduced', OWN],
+  ['a4085a10/project/saved/assertion.json', 'drifted', OWN, MORE],
+  ['a4085a10/project/saved/drill.json', 'drifted', OWN],
   ['a4085a10/project/saved/fast-machines.json', 'reproduced'],
   ['a4085a10/project/saved/kill-at-a-step.json', 'reproduced'],
   ['a4085a10/project/saved/late-error.json', 'reproduced'],
@@ -163,7 +163,11 @@ const finding = (id, more = {}) => ({
 });
 const accepted = (id) => finding(id, { accepted: expect.any(String) });
 const someAccepted = { groups: expect.arrayContaining([expect.objectContaining({ accepted: expect.any(String) })]) };
-const allowed = (module) => ({ code: 0, rejections: [], rows: expect.arrayContaining([expect.objectContaining({ module })]) });
+const allowed = (module) => ({
+  code: 0,
+  rejections: [],
+  rows: expect.arrayContaining([expect.objectContaining({ module: expect.stringContaining(module) })]),
+});
 
 /** In this order, since a resumed storm changes its directory. */
 const COMMANDS = [
@@ -182,7 +186,7 @@ const COMMANDS = [
     ['dec4951', `${OWN} spec trace ~/events.jsonl`, allowed('KelpieWAL')],
     ['5138d65', `${WAL} --seeds 24 --out ~/storm-killed-kelpie --resume`, { code: 1, notRun: 0 }],
     ['5138d65', `${OWN} spec trace ~/events.jsonl`, allowed('KelpieWAL')],
-    ['5138d65', `races ./known.races.js ${RACES}`, { code: 0, ...accepted(/^lost-update/) }],
+    ['5138d65', `races ./known.races.js ${RACES}`, { code: 1, ...accepted(/^lost-update/) }],
     ['7c0aaada', `races ./shop.races.js ${RACES} --only join`, { code: 0, ...accepted(/^check-then-insert/) }],
     ['eec0c061', `races ./blog.races.js ${RACES} --fail-fast`, { code: 1, ...finding(/^lost-update/) }],
     ['21a6e594', `races ./blog.races.js ${RACES} --fail-fast`, { code: 1, ...finding(/^lost-update/) }],

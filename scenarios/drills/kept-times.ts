@@ -214,7 +214,7 @@ const results: Step = breaking({ 'exactly-once': 'a request is sent again after 
   rig.expect('its repeat after a restart', [await send(1), await rig.call(busy, read)], [[BUSY_REQUESTS + 1, 'pad'], BUSY_REQUESTS + 1]);
 });
 
-/** Releases up to 0.6.0 stored results without a record of their expiry. */
+/** Results without a record of their expiry: see `upgrade.ts`. */
 const unrecorded: Step = async (rig) => {
   const plan = { config: { outcomeKeptMicros: KEPT_MICROS }, capacities: { actorsExpired: 2 } };
   await rig.start(['n1'], plan);

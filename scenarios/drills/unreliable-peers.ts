@@ -1,5 +1,5 @@
 /**
- * Peers respond from a script: with errors of every kind, with nonsense, as an older release, or not at all. Every layer that repeats a call must
+ * Peers respond from a script: with errors of every kind, with nonsense, without knowing the request, or not at all. Every layer that repeats a call must
  * go on exactly while that may help, and report an indeterminate result exactly if some attempt may have taken effect.
  */
 import { type NodeId, PortError } from '../../src/core/ports.js';

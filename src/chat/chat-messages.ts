@@ -10,7 +10,7 @@ const NO_TEXT = '(no answer)';
 export const chatMessages = (messages: readonly PlainMessage[], model: string): readonly Fields[] =>
   messages.flatMap((message, at) => {
     const { role, content } = message;
-    // A result goes with its call. The agent of an earlier release may send one without.
+    // A result goes with its call.
     if (role === 'tool' || (role === 'system' && content === '')) return [];
     if (role !== 'assistant') return [{ role, content }];
     const original = originalOf(message, model);

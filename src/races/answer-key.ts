@@ -6,7 +6,7 @@ import { asKeyed, type Observation, type Result } from './observation.js';
 /** In the workload of a case whose verdict was saved under another plan than it has now. */
 interface AnswerKey {
   readonly plan: unknown;
-  /** Whether each result said if its body is a rejection. Otherwise only those did that the description declares. */
+  /** Whether the key says of each result if its body is a rejection, and not only of those that the description declares. */
   readonly hasMeanings: boolean;
 }
 
@@ -16,6 +16,6 @@ function onlyDeclared(result: Result): Result {
 }
 
 export function answerKeyOf(workload: Workload, observation: Observation): string {
-  const { plan, hasMeanings } = (workload['answerKey'] as AnswerKey | undefined) ?? { plan: workload['plan'], hasMeanings: true };
+  const { plan, hasMeanings } = (workload['answerKey'] as AnswerKey | undefined) ?? { plan: workload['plan'], hasMeanings: false };
   return JSON.stringify([plan, hasMeanings ? asKeyed(observation) : asKeyed(observation, onlyDeclared)]);
 }

@@ -109,7 +109,7 @@ const slowJournal: Step = async (rig) => {
   rig.expect('the differences of a run that overtakes the journal', setting.mismatches(0), ['replaced']);
 };
 
-/** What 0.8.0 stores for the call of `storedDigest`. Its nodes compare the two. */
+/** Stored journals have this digest for the call of `storedDigest`. */
 const DIGEST_OF_RELEASE = 'eb91e67b';
 
 const storedDigest: Step = async (rig) => {

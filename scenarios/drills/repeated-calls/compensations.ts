@@ -139,7 +139,7 @@ const imported: Step = async (rig) => {
   rig.expect('the calls that are reported as different', setting.mismatches(0), []);
 };
 
-/** A node of 0.8.0 makes a refunded transfer again. The drill leaves the journal as such a node would, before and after its withdrawal. */
+/** A journal in which a refunded transfer was begun again, before and after its withdrawal: see `upgradedJournal`. */
 const olderNode: Step = async (rig) => {
   const setting = await new Setting(rig).start();
   for (const rewritten of [1, 3]) {
@@ -165,7 +165,7 @@ const olderNode: Step = async (rig) => {
       seen.push([mayHaveEffect, undone ?? 0]);
       if (number < rewritten) await rig.store.set(key, encodeRecord({ target, operation, mayHaveEffect, undone }));
     }
-    rig.expect('the effects and ids that 0.8.0 reads', seen.flat(), [false, 1, false, 0, false, 1]);
+    rig.expect('the stored effects and ids', seen.flat(), [false, 1, false, 0, false, 1]);
     isFrozen = false;
     await setting.send(caller, thenFailing(transfer));
     await rig.sleep(MOMENT_MICROS);

@@ -100,14 +100,14 @@ const replacedRead: Step = async (rig) => {
   };
   await plan(rig, caller, code);
   await written(rig, caller, 'retry', 2);
-  // A node of 0.8.0 would send the write under the id of the read. Another digest makes it reject the run.
+  // Other nodes compare the stored digest with their own.
   const [{ digest = '' } = {}] = await storedEntries(rig, repeatPrefixes.DUE_TIMES);
   rig.expect('the end of the digest of a call under a new id', digest.slice(digest.indexOf('.')), '.1');
   await written(rig, caller, 'end');
   rig.expect('the writes, and the reported differences', [await setting.totals(a), setting.mismatches(0)], [[1], []]);
 };
 
-/** Releases up to 0.7.0 store a result without a digest, and without a copy under the due time. Such a call may have been a write. */
+/** A stored result may lack a digest, and a copy under the due time. Such a call may have been a write. */
 const olderResult: Step = async (rig) => {
   const setting = await new Setting(rig, { ...PLAN, config: {} }).start();
   const { caller, a, b } = await setting.next(true);

@@ -191,7 +191,7 @@ it('the model accepts a reminder that comes due after two hooks have called each
 it.each([
   [phantomList, { kind: 'rearrange', shelf: 's1', puts: ['i1', 'i2'], takes: ['i1'], spoils: false }, 'item/i2'],
   [largeState, { kind: 'change', archive: 'a1', clears: true, values: { k1: 100_001, k2: null }, state: 10, resultBytes: 0 }, 'k1'],
-])('$id runs the operations that 0.4.0 has saved', { tags: 'slow' }, async (scenario, operation, key) => {
+])('$id runs the operations of stored cases', { tags: 'slow' }, async (scenario, operation, key) => {
   const run = caseOf(
     [upgradedOperation(scenario.id, { op: 'c1-1', client: 1, atMicros: 0, ...operation, deadlineMicros: 4_000_000 })],
     scenario,

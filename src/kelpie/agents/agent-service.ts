@@ -80,7 +80,7 @@ export interface MessageOutcome {
   readonly warning?: { readonly code: string; readonly message: string };
 }
 
-/** A message as it is now. `turns` are there when they were asked for, unless an earlier version of Kelpie worked on it. */
+/** A message as it is now. `turns` are there when they were asked for, unless its work was stored without `turn`. */
 export interface MessageView extends Omit<MessageOutcome, 'status'> {
   readonly status: 'accepted' | 'done' | 'failed';
   readonly turns?: readonly MessageTurn[];

@@ -45,9 +45,13 @@ export type AgentTool = {
   readonly program?: string;
 };
 
-export type AgentProfile = { readonly name: string; readonly system: string; readonly tools: readonly AgentTool[];
-/** The agents that it may ask. Absent if there are none. */
-readonly agents?: readonly string[] };
+export type AgentProfile = {
+  readonly name: string;
+  readonly system: string;
+  readonly tools: readonly AgentTool[];
+  /** The agents that it may ask. Absent if there are none. */
+  readonly agents?: readonly string[];
+};
 
 /** The node that works on an agent's messages. `life` is the stored name of its incarnation. */
 export type Driver = { readonly node: string; readonly life: number };
@@ -65,14 +69,14 @@ export type AgentWork = {
   /** Number of the call of the model within its message, from 1. */
   readonly iteration: number;
   readonly kind: StepKind;
-  /** Number of the turn that the message began with. Absent in work that an earlier version of Kelpie began. */
+  /** Number of the turn that the message began with. Stored work may lack it. */
   readonly turn?: number;
   /** The node that has the step; null when none has had it. */
   readonly driver: Driver | null;
 };
 
-/** The provider has refused the latest step. `isProved`: it has answered a shorter conversation. Nodes of 0.9.0 need `halvings`. */
-export type Doubt = { readonly halvings: number; readonly isProved?: true };
+/** The provider has refused the latest step. `isProved`: it has answered a shorter conversation. */
+export type Doubt = { readonly isProved?: true };
 
 /** State of the actor. Every step writes it, so it is small, and texts have keys of their own. */
 export type AgentState = {

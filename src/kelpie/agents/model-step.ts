@@ -21,12 +21,12 @@ export async function askModel(access: PeerAccess, request: ModelRequest): Promi
   const { services, emitter, options, actor, key, idempotencyKey } = access;
   const tools = request.tools.map(described);
   // A delay says nothing about length, so it neither raises a doubt nor ends one.
-  let doubt = request.doubt && { ...request.doubt, halvings: 0 };
+  let { doubt } = request;
   const chat: Send = async (messages, halvings, timeoutMicros) => {
     const headers = headersOf(halvings === 0 ? idempotencyKey : `${idempotencyKey}/${halvings}`);
     const body = utf8(JSON.stringify({ messages, tools }));
     const response = await services.call({ ...CHAT, body, headers, timeoutMicros, responseBytesMax: RESPONSE_BYTES_MAX });
-    if (kindOf(response, access) !== 'delay') doubt ??= { halvings: 0 };
+    if (kindOf(response, access) !== 'delay') doubt ??= {};
     return response;
   };
   let latest: Attempt | undefined;
@@ -38,7 +38,7 @@ export async function askModel(access: PeerAccess, request: ModelRequest): Promi
     const askedMicros = Math.min(RATE_WINDOW_MICROS, Math.floor(options.takeOverMicros / 3));
     emitter.emit({ type: 'peer.wait', actor, key, askedMicros, isTooLong: false });
     await access.wait(askedMicros);
-    return askModel(access, { ...request, doubt: { halvings: 0, isProved: true } });
+    return askModel(access, { ...request, doubt: { isProved: true } });
   }
   if (shortening !== undefined) emitter.emit({ type: 'peer.shorten', actor, key, turns: shortening.turns }, shortening.reason);
   return { ...('failure' in asked ? asked.failure : outcomeOf(access, objectOf(asked.body) ?? {})), ...findings };

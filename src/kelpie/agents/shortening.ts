@@ -35,7 +35,12 @@ export function kindOf(response: ServiceResponse, { clock }: PeerAccess): 'answe
 }
 
 /** One attempt, within `agents.modelMicros`. Errors: `ServiceError`. */
-export async function attempt(access: PeerAccess, { messages, doubt, omitted = 0 }: ModelRequest, send: Send, isLast: boolean): Promise<Attempt> {
+export async function attempt(
+  access: PeerAccess,
+  { messages, doubt, omitted = 0 }: ModelRequest,
+  send: Send,
+  isLast: boolean,
+): Promise<Attempt> {
   const { clock, options } = access;
   const untilMicros = clock.monotonicMicros() + options.modelMicros;
   const leftMicros = (): Micros => Math.max(1, untilMicros - clock.monotonicMicros());
@@ -65,7 +70,7 @@ export async function attempt(access: PeerAccess, { messages, doubt, omitted = 0
   if (kindOf(again, access) === 'delay' && !isRejected) return { response: again };
   const reason = `status ${first.status}: ${reasonIn(first.body)}`;
   const warning = warningOf(messages, sent, omitted, `the whole conversation failed with ${reason}`);
-  const findings: Findings = isRejected ? warning : { ...warning, doubt: { halvings: 0, isProved: true } };
+  const findings: Findings = isRejected ? warning : { ...warning, doubt: { isProved: true } };
   return { response, findings, shortening: { turns: sent.length, status: first.status, reason } };
 }
 

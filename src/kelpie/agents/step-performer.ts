@@ -6,11 +6,12 @@ import type { Json } from '../values/json.js';
 import { type CommandOutcome, outcomeText, sandboxRef } from '../sandboxes/commands.js';
 import type { AgentOptions } from './agent-options.js';
 import { agentRef, fieldsOf } from './agent-state.js';
-import { isRepeatable, type ModelRequest, type Next, type Outcome, type Todo } from './steps.js';
+import { type ModelRequest, type Next, type Outcome, type Todo } from './steps.js';
 import { askModel } from './model-step.js';
 import type { PeerAccess } from './peers.js';
 import { askTool } from './tool-step.js';
 import type { Access, DriverCalls } from './driver-calls.js';
+import { isRepeatable } from '../storage/upgrade.js';
 
 export type Step = Extract<Next, { readonly kind: 'step' }>;
 
@@ -168,4 +169,5 @@ export const sandboxOf = (agent: string, incarnation: string): ActorRef => sandb
 export const stopping = (): KelpieError => new KelpieError('shutting-down', 'this node is shutting down');
 
 /** Name of a step, unique over all agents. It is the key of its journal entry and the beginning of its idempotency key at peers. */
-export const keyOf = (agent: string, { incarnation, message, step }: Pick<Step, 'incarnation' | 'message' | 'step'>): string => `${agent}/${incarnation}/${message}/${step}`;
+export const keyOf = (agent: string, { incarnation, message, step }: Pick<Step, 'incarnation' | 'message' | 'step'>): string =>
+  `${agent}/${incarnation}/${message}/${step}`;

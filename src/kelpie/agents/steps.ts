@@ -10,7 +10,7 @@ export type Todo =
   | { readonly kind: 'model'; readonly nonce?: string }
   | {
       readonly kind: 'tool';
-      /** `sandbox` is the agent's own, and no service: nodes of earlier versions refuse it as an unknown one. */
+      /** `sandbox` is the agent's own, and no service. */
       readonly service: 'tools' | 'http' | 'sandbox';
       readonly operation: string;
       readonly body: Json;
@@ -18,8 +18,6 @@ export type Todo =
       readonly repeatable: boolean;
       /** The random part of the idempotency key. Numbers of steps are used again after a backup is restored. */
       readonly nonce?: string;
-      /** Replaces `repeatable` beside a nonce, since a driver of 0.7.0 would repeat the call under another key. */
-      readonly repeatableWithNonce?: boolean;
     }
   | {
       readonly kind: 'pause';
@@ -33,8 +31,6 @@ export type Todo =
   | { readonly kind: 'ask'; readonly agent: string; readonly text: string; readonly chain: readonly ActorKey[] };
 
 export type ToolTodo = Extract<Todo, { readonly kind: 'tool' }>;
-
-export const isRepeatable = (todo: ToolTodo): boolean => todo.repeatableWithNonce ?? todo.repeatable;
 
 /** Answer to a driver. `busy`: another driver has the step. `past`: the agent has finished the step. */
 export type Next =

@@ -6,7 +6,8 @@ import type { Bytes, ServiceResponse } from '../../core/ports.js';
 import { toJsonText, utf8 } from '../values/json.js';
 import { AGENT_TEXT_BYTES_MAX } from './agent-state.js';
 import { cutTo } from './cut-text.js';
-import { isRepeatable, type Outcome, type ToolTodo } from './steps.js';
+import type { Outcome, ToolTodo } from './steps.js';
+import { isRepeatable } from '../storage/upgrade.js';
 import { objectOf, reasonIn } from './peer-responses.js';
 import { ask, headersOf, type PeerAccess, reported } from './peers.js';
 

@@ -61,7 +61,7 @@ export interface OutgoingCall
 
 /**
  * What a failed run has left. `effects`: calls of its own that every repeat must make again. `final`: besides, one of them has failed or was
- * rejected, and each repeat gets the same from all of them. Nodes of 0.8.0 do not say so.
+ * rejected, and each repeat gets the same from all of them.
  */
 export type Remains = 'effects' | 'final';
 
@@ -79,8 +79,7 @@ export const callPrefixOf = ({ actor, request, keyed, chosenId, reminder }: Call
 
 /**
  * `durable`: the outcome is stored with the request, so every repetition gets the same answer. Otherwise the answer holds only for the
- * attempt that got it. `isRead`: the call of an actor has stored at most its outcome. Nodes of 0.7.0 do not say so,
- * and a repetition says so only in the work of a reminder.
+ * attempt that got it. `isRead`: the call of an actor has stored at most its outcome. A repetition says so only in the work of a reminder.
  */
 export type Answer =
   | { readonly ok: true; readonly result: Json; readonly durable: boolean; readonly isRead?: true }

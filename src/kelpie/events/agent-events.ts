@@ -19,7 +19,7 @@ export type WalEvent =
       readonly cutBytes: number;
       readonly nextId: number;
     }
-  /** `payload` and `result` are checksums. Traces from before 0.9.0 have neither. */
+  /** `payload` and `result` are checksums. A stored trace may lack them. */
   | { readonly type: 'wal.append'; readonly id: number; readonly key: string; readonly operation: string; readonly payload?: number }
   /** The operation of an entry begins, for the first time or again. */
   | { readonly type: 'wal.apply'; readonly id: number; readonly key: string; readonly payload?: number }

@@ -20,7 +20,6 @@ import { inTransaction, readRange } from '../storage/store.js';
 import { KelpieError } from '../values/errors.js';
 import type { Json } from '../values/json.js';
 
-/** Releases up to 0.7.0 do not respond to it. */
 const REGISTRATION = 'registration';
 /** How long a starting node waits for its peers. Their responses still count after that. */
 const START_MICROS_MAX: Micros = SECOND;
@@ -98,7 +97,7 @@ export class StoreCheck implements NodeService {
     const hadActors = await this.#readHadActors(runtime);
     const hasActors = hadActors === true || (await readHasActors(runtime));
     if (ofPeer === undefined || hadActors === undefined || hasActors === undefined) return 'unknown';
-    // Both must come to the same conclusion. A peer of 0.8.0 sends none of these fields, and goes by the time alone.
+    // Both must come to the same conclusion.
     if (found.hasActors === !hasActors) return hasActors ? 'prevails' : 'yields';
     if (!hadActors && ofPeer === null && found.hadActors === true && found.boot !== null) return 'yields';
     if (hadActors && ofPeer !== null && ofPeer.boot !== found.ownBoot && found.hadActors === false && found.boot === null)

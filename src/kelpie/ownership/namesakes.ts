@@ -10,6 +10,7 @@ import { type NodeRecord, presenceRecord } from '../storage/records.js';
 import { readRange } from '../storage/store.js';
 import { KelpieError } from '../values/errors.js';
 import type { SilenceJudge } from './presence.js';
+import { isOfUsedHome } from '../storage/upgrade.js';
 
 /** Errors: `node-unavailable` while the predecessor may run, `already-exists` if this process is the predecessor, `corrupted`. */
 export async function requireFreeName(
@@ -21,8 +22,7 @@ export async function requireFreeName(
   const { node, home, incarnation, config } = runtime;
   if (home === undefined || record.status === 'left' || record.home === home.id) return;
   if (incarnation > 0) throw new KelpieError('already-exists', `another process now runs as node ${node}`);
-  // Earlier versions store no home. One that has used this directory has released its lock.
-  if (record.home === undefined && home.isUsed) return;
+  if (isOfUsedHome(record, home)) return;
   const { begin, end } = registryKeys.heldBy(node);
   const [presence, stamp, held] = await Promise.all([
     transaction.get(registryKeys.presence(node)).then((stored) => presenceRecord.decode(stored, node)),

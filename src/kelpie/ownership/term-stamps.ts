@@ -3,8 +3,8 @@
  * claim or a renewal, also writes a new stamp under the member's name. So one read observes all its leases: as long as the stamp is the same,
  * each term began before that read returned, which is what the proof in `lease-judge.ts` needs.
  *
- * The write conflicts with no other claim or renewal, because they do not read the stamp. Nodes of earlier versions write none, and their
- * leases count from their failure.
+ * The write conflicts with no other claim or renewal, because they do not read the stamp. The leases of a member without a stamp count from
+ * its failure.
  */
 import type { Clock, Micros, NodeId, ReadTransaction, Transaction } from '../../core/ports.js';
 import { KelpieError } from '../values/errors.js';

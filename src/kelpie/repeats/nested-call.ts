@@ -1,6 +1,6 @@
 /**
  * A call that an actor has made. Its id is only its number in the run of its caller, so a later run may send another call under the same id. A
- * digest beside the stored outcome shows that. All of this follows from the call itself, so it also works for callers of earlier releases.
+ * digest beside the stored outcome shows that. All of this follows from the call itself.
  */
 import { crc32c } from '../../core/frame.js';
 import type { Call } from '../calls/call.js';

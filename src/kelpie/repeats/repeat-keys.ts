@@ -1,5 +1,5 @@
 /**
- * Keys of what is kept for operations that run again. Releases up to 0.7.0 neither read nor delete them.
+ * Keys of what is kept for operations that run again.
  *
  *     kelpie/expiry/calls/{actor}/{request}       journal of calls; its entries follow this key and a zero byte
  *     kelpie/expiry/reminders/{owner}/{name}/{plannedBy}/{actor}/calls/{request}     the same, for work that a reminder has begun

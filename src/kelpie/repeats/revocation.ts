@@ -35,7 +35,7 @@ export async function sendAttempt(attempt: Attempt, store: () => Promise<void>):
     rejection = error;
     return send({ ...call, revokes: true }).catch(() => Promise.reject(error.asUnsure()));
   });
-  // The first copy was quicker, or a node of 0.8.0 has run the call.
+  // The first copy was quicker.
   if (response.result !== revokedOutcome(call.request)) return response;
   attempt.entry = withNextId(entry, call);
   if (rejection !== undefined) throw rejection;

@@ -12,6 +12,7 @@ import { hasEffect, isLong, type JournalEntry, readEntries, shortened, wholeEntr
 import { Records } from './records.js';
 import { dueTimeOf, repeatKeys } from './repeat-keys.js';
 import { fromStored, toStored } from './undone-calls.js';
+import { upgradedJournal } from '../storage/upgrade.js';
 
 export interface JournalHeader {
   readonly entries: number;
@@ -27,7 +28,10 @@ const HEADER = { entries: 'number', keptMicros: 'number' } as const;
 export const decodeHeader = (stored: Bytes, name: string): JournalHeader => decodeRecord<JournalHeader>(stored, name, HEADER);
 
 /** `fence` is that of commits. */
-export type JournalRuntime = Runtime<{ readonly fence: (transaction: Transaction, held: HeldClaim) => Promise<number | undefined>; readonly withoutCredentials: (text: string) => string }>;
+export type JournalRuntime = Runtime<{
+  readonly fence: (transaction: Transaction, held: HeldClaim) => Promise<number | undefined>;
+  readonly withoutCredentials: (text: string) => string;
+}>;
 
 export class StoredJournal {
   readonly #runtime: JournalRuntime;
@@ -133,7 +137,7 @@ export class StoredJournal {
     if (stored === undefined) return;
     const name = nameOf(this.#call);
     const count = decodeHeader(stored, name).entries;
-    const entries = fromStored(await readEntries(transaction, begin, count, name));
+    const entries = upgradedJournal(await readEntries(transaction, begin, count, name)).map(fromStored);
     this.#runtime.emitter.assert(entries.length === count, 'a stored journal has all its entries', this.#held.actor.key);
     this.#entries = entries.map((entry, number) => (this.#fits(number, entry) ? entry : shortened(entry)));
     this.#mayBeStored = true;

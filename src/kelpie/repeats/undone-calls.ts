@@ -1,5 +1,5 @@
 /**
- * The sign rule, for programs without `strictCalls` that 0.8.0 has kept right. If a run follows a failure with the exact inverse of each call
+ * The sign rule, for programs without `strictCalls`. If a run follows a failure with the exact inverse of each call
  * before it, every later run gets that failure again. Otherwise it would go on from calls whose effects are gone. Any other call may just
  * report the failure.
  */
@@ -92,16 +92,9 @@ export class UndoneCalls {
   }
 }
 
-/** A node of 0.8.0 repeats no failure. It keeps the total by making canceled calls again under their next ids, so they are stored in its terms. */
+/** A canceled call is stored as one without an effect, under its next id. */
 export const toStored = (entry: JournalEntry): JournalEntry =>
   entry.isCanceled ? { ...entry, mayHaveEffect: false, undone: (entry.undone ?? 0) + 1 } : entry;
 
-/** Once such a node has begun to make them again, the run goes on in its way. */
-export function fromStored(entries: JournalEntry[]): JournalEntry[] {
-  if (!entries.some(({ isCanceled }) => isCanceled)) return entries;
-  const hasBegunAgain = entries.some(({ undone, isCanceled }) => undone !== undefined && !isCanceled);
-  if (hasBegunAgain) return entries.map(({ error: _error, isCanceled: _isCanceled, ...entry }) => entry);
-  return entries.map((entry) =>
-    entry.isCanceled ? { ...entry, mayHaveEffect: true, undone: (entry.undone ?? 1) - 1 || undefined } : entry,
-  );
-}
+export const fromStored = (entry: JournalEntry): JournalEntry =>
+  entry.isCanceled ? { ...entry, mayHaveEffect: true, undone: (entry.undone ?? 1) - 1 || undefined } : entry;

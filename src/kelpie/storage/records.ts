@@ -19,7 +19,7 @@ export interface Placement {
 
 /**
  * A call on trial, and the token of the claim that started it. `lostBefore` counts its earlier trials in which a node was lost. `foundMicros`
- * is the wall clock when a later claim found that this trial never ended. Earlier versions know only the first two.
+ * is the wall clock when a later claim found that this trial never ended.
  */
 export type NamedTrial = readonly [request: RequestId, token: number, lostBefore?: number, foundMicros?: Micros];
 
@@ -52,7 +52,7 @@ export interface NodeRecord {
   readonly boot: string;
   /** That of the first registration of the same process, if it has registered again after it was failed. */
   readonly firstBoot?: string;
-  /** See `Home.id`. Absent before 0.7.0. */
+  /** See `Home.id`. */
   readonly home?: string;
   readonly status: NodeStatus;
   readonly capacity: number;
@@ -100,7 +100,7 @@ export interface Head {
   readonly epoch: number;
   /** How long the actor has been active during the current epoch. */
   readonly epochMicros: Micros;
-  /** The epoch, and when it began on the clock of the cluster. Nodes of earlier versions keep it when they begin an epoch. */
+  /** The epoch, and when it began on the clock of the cluster. It may be that of an earlier epoch. */
   readonly epochBegan?: readonly [epoch: number, stamp: Micros];
   /** Whether any value has ever been long enough for chunks. */
   readonly chunked: boolean;
