@@ -62,7 +62,7 @@ export const LAYERS: readonly Layer[] = [
   { path: WIRE, imports: [] },
   { path: SIM, imports: [DATABASE_CLIENT], isPure: true },
   { path: SIMULATION, imports: [SIM, CHECKERS], isPure: true },
-  { path: REAL, imports: [DATABASE_CLIENT, CHAT, TEXT] },
+  { path: REAL, imports: [DATABASE_CLIENT, CHAT, TEXT, WIRE] },
   { path: NODE, imports: [DATABASE_CLIENT, WIRE, SIM, SIMULATION] },
   { path: SERVERS, imports: [WIRE, SIM, SIMULATION, TEXT, NODE] },
   { path: RACES, imports: [TEXT, WIRE, SIM, SIMULATION, REAL, NODE, SERVERS] },

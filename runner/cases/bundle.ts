@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { accessSync, constants, existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
+import { up as findUp } from 'empathic/find';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Metafile, Plugin } from 'esbuild';
@@ -45,13 +46,7 @@ const ownPackage: Plugin = {
 };
 
 /** The nearest `node_modules`, which has the packages of the module. */
-function packagesOf(entry: string): string | undefined {
-  for (let folder = dirname(entry); ; folder = dirname(folder)) {
-    const packages = join(folder, 'node_modules');
-    if (existsSync(packages)) return packages;
-    if (dirname(folder) === folder) return undefined;
-  }
-}
+const packagesOf = (entry: string): string | undefined => findUp('node_modules', { cwd: dirname(entry) });
 
 /**
  * Where the bundle can find the packages of the module: below its `node_modules`, or beside a link to them. It is a real path, because Node

@@ -116,7 +116,7 @@ test.each([
   [['Names.tla'], /'Names\.cfg' cannot be read as a configuration; name it with --config/],
   [['Other.tla'], /'Other\.tla' has the module Counter, and TLC needs equal names/],
   [['Uses.tla', '--library', 'none'], /--library 'none' cannot be read: ENOENT/],
-  [['Uses.tla', '--library', 'Uses.cfg'], /--library 'Uses\.cfg' cannot be read: it is not a jar/],
+  [['Uses.tla', '--library', 'Uses.cfg'], /--library 'Uses\.cfg' cannot be read: invalid zip data; name a directory or a jar/],
   [['wal', '--library', 'library'], /--library needs a module of your own/],
   [['wal', '--config', 'Whole.cfg'], /--config needs a module of your own/],
   [['Counter.tla', '--config', 'Done.cfg', '--engine', 'embedded'], /Done\.cfg has temporal properties \(Done\), which only TLC can check/],

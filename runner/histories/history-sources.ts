@@ -29,15 +29,8 @@ async function read(file: string): Promise<Content> {
   }
 }
 
-/** The bytes of a character in UTF-8 but the last ones, read as Latin-1. */
-const CUT_CHARACTER = /(?:[\xc2-\xdf]|[\xe0-\xef][\x80-\xbf]?|[\xf0-\xf4][\x80-\xbf]{0,2})$/;
-
 /** The file of a killed test may end within a character. */
-function textOf(bytes: Uint8Array): string {
-  const isUtf16 = (bytes[0] ?? 0) >= 0xfe;
-  const cut = isUtf16 ? bytes.length % 2 : (CUT_CHARACTER.exec(String.fromCharCode(...bytes.subarray(-3)))?.[0].length ?? 0);
-  return decodeText(bytes.subarray(0, bytes.length - cut));
-}
+const textOf = (bytes: Uint8Array): string => decodeText(bytes, true);
 
 function decompressed(bytes: Uint8Array): Content {
   const options = { maxOutputLength: HISTORY_BYTES_MAX };

@@ -2,7 +2,8 @@
 import { existsSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { isPackaged } from '../../src/node/loader/resolution.js';
-import { installedAt, manifestIn } from './service-packages.js';
+import { manifestIn } from './service-packages.js';
+import { installedAt } from '../../src/node/loader/project-folder.js';
 
 /** A command that Node runs. */
 export interface ScriptProgram {

@@ -1,7 +1,7 @@
 /** The packages that a service may load. A framework or a package of the workspace often brings the database driver. */
-import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { readFileSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { projectFolder } from '../../src/node/loader/project-folder.js';
+import { installedAt, projectFolder } from '../../src/node/loader/project-folder.js';
 
 export interface Manifest {
   readonly scripts?: Readonly<Record<string, unknown>>;
@@ -25,12 +25,6 @@ export function manifestIn(directory: string): Manifest {
     // A draft can do without one package.
     return {};
   }
-}
-
-export function installedAt(name: string, from: string): string | undefined {
-  const directory = join(from, 'node_modules', name);
-  if (existsSync(directory)) return realpathSync(directory);
-  return dirname(from) === from ? undefined : installedAt(name, dirname(from));
 }
 
 /** An ORM lists every driver that it supports as an optional peer, so those do not count. */

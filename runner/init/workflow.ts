@@ -1,6 +1,7 @@
 /** The GitHub workflow that `init` writes, for a project that may be one package of a larger repository. */
 import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join, posix, relative, sep } from 'node:path';
+import { join, posix, relative, sep } from 'node:path';
+import { up as upwards } from 'empathic/walk';
 import { toolCommand } from '../../reports/shell-command.js';
 import { installationOf, type ServerBinary } from '../../src/servers/lockstep/programs.js';
 import { unpinnedPnpmOf } from './pnpm-release.js';
@@ -62,9 +63,6 @@ function pnpmIn(directory: string): PackageManager {
   const major = unpinnedPnpmOf(directory);
   return major === undefined ? PNPM : { ...PNPM, install: `npm install --global pnpm@${major} && ${PNPM_INSTALL}` };
 }
-
-const upwards = (directory: string): readonly string[] =>
-  dirname(directory) === directory ? [directory] : [directory, ...upwards(dirname(directory))];
 
 /** @param project an absolute path */
 export function repositoryOf(project: string): Repository {

@@ -27,8 +27,6 @@ describe.each([
   ['UTF-8 with a byte-order mark', Buffer.from(`\ufeff${TEXT}`)],
   ['UTF-16, as Notepad saves it', utf16(`\ufeff${TEXT}`, 'little')],
   ['UTF-16 in the other byte order', utf16(`\ufeff${TEXT}`, 'big')],
-  ['UTF-16 without a byte-order mark', utf16(TEXT, 'little')],
-  ['UTF-16 in the other byte order without a mark', utf16(TEXT, 'big')],
 ])('%s', (name, bytes) => {
   test('is read whole and by lines', async () => {
     const path = join(folder, name);
@@ -59,10 +57,13 @@ test('bytes of another encoding are refused and never guessed', async () => {
   const latin1 = Buffer.from('"Žofie é"', 'latin1');
   expect(() => decodeText(latin1)).toThrow(EncodingError);
   writeFileSync(join(folder, 'latin1'), latin1);
-  await expect(linesOf(join(folder, 'latin1'))).rejects.toThrow('it is not text in UTF-8 or UTF-16; save it as UTF-8');
+  await expect(linesOf(join(folder, 'latin1'))).rejects.toThrow(
+    'it is not text in UTF-8, or in UTF-16 with a byte-order mark; save it as UTF-8',
+  );
   // Cut off in the middle of a character.
   writeFileSync(join(folder, 'cut'), Buffer.from('€').subarray(0, 2));
   await expect(linesOf(join(folder, 'cut'))).rejects.toThrow(EncodingError);
+  expect(decodeText(Buffer.from('a€').subarray(0, 3), true)).toBe('a');
 });
 
 test('JSON is refused when its nesting could exhaust the stack', () => {

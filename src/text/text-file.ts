@@ -1,4 +1,4 @@
-/** Reads the text files of users as editors and other tools save them: UTF-8 or UTF-16, with or without a byte-order mark. */
+/** Reads the text files of users: UTF-8, or UTF-16 with a byte-order mark, as PowerShell writes it. */
 import { createReadStream } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { TextDecoder } from 'node:util';
@@ -10,12 +10,15 @@ const NESTING_MAX = 200;
 export class EncodingError extends Error {
   override readonly name = 'EncodingError';
   constructor() {
-    super('it is not text in UTF-8 or UTF-16; save it as UTF-8');
+    super('it is not text in UTF-8, or in UTF-16 with a byte-order mark; save it as UTF-8');
   }
 }
 
-/** Throws EncodingError. */
-export const decodeText = (bytes: Uint8Array): string => decoded(decoderOf(bytes), bytes, false);
+/**
+ * Throws EncodingError.
+ * @param mayBeCut leaves out a last character that is not whole
+ */
+export const decodeText = (bytes: Uint8Array, mayBeCut = false): string => decoded(decoderOf(bytes), bytes, mayBeCut);
 
 /** Rejects with EncodingError, or the error of the system. */
 export const readText = async (path: string): Promise<string> => decodeText(await readFile(path));
@@ -58,13 +61,10 @@ export function parseJson(text: string): unknown {
   return value;
 }
 
-/** By the byte-order mark. Without one, a file that begins with an ASCII character in two bytes is UTF-16. */
-function decoderOf([first = 1, second = 1]: Uint8Array): TextDecoder {
-  const isLittle = (first === 0xff && second === 0xfe) || (first !== 0 && second === 0);
-  const isBig = (first === 0xfe && second === 0xff) || (first === 0 && second !== 0);
-  // The decoder skips the byte-order mark.
-  return new TextDecoder(isLittle ? 'utf-16le' : isBig ? 'utf-16be' : 'utf-8', { fatal: true });
-}
+const BY_MARK: Readonly<Record<string, string>> = { '255,254': 'utf-16le', '254,255': 'utf-16be' };
+
+/** It skips the byte-order mark. */
+const decoderOf = ([first, second]: Uint8Array): TextDecoder => new TextDecoder(BY_MARK[`${first},${second}`] ?? 'utf-8', { fatal: true });
 
 function decoded(decoder: TextDecoder, bytes: Uint8Array, stream: boolean): string {
   try {

@@ -39,7 +39,7 @@ test.each([
   ['studying the requests', /the study and its trials, because the budget was used up/],
   ['racing', /about \d+ trials, because the budget was used up/],
 ])('--budget holds while %s', { tags: 'full' }, async (phase, rest) => {
-  const env = { PHASE: phase, NODE_OPTIONS: '--require ./jump.cjs' };
+  const env = { PHASE: phase, KELPIE_DST_PROGRESS: '1', NODE_OPTIONS: '--require ./jump.cjs' };
   const { code, stdout, stderr } = await start(project, `${SEARCH} --only tip --only ticket --budget 1h`, env).ended;
   expect(stderr.trim().split('\n').at(-1)).toContain(phase);
   expect(stdout).toMatch(rest);
@@ -48,7 +48,7 @@ test.each([
 });
 
 test('a budget that ends with the study leaves each route raced, and the warnings confirmed', { tags: 'full' }, async () => {
-  const env = { LATE_PHASE: 'studying', PHASE: 'racing', NODE_OPTIONS: '--require ./jump.cjs' };
+  const env = { LATE_PHASE: 'studying', PHASE: 'racing', KELPIE_DST_PROGRESS: '1', NODE_OPTIONS: '--require ./jump.cjs' };
   const { stderr } = await start(project, `${SEARCH} --budget 1h`, env).ended;
   expect(stderr).toMatch(/^first round: \d+ of \d+ routes/m);
   const { findings, notTried } = report();
@@ -59,7 +59,7 @@ test('a budget that ends with the study leaves each route raced, and the warning
 
 test('Ctrl-C leaves a report, after a line of progress for each phase', async () => {
   // The command then looks at its progress every 10 ms. A fast machine may end a whole phase within the usual interval.
-  const env = { NODE_OPTIONS: '--require ./jump.cjs' };
+  const env = { KELPIE_DST_PROGRESS: '1', NODE_OPTIONS: '--require ./jump.cjs' };
   const { child, output, ended } = start(project, `${SEARCH.replace('triples 6', 'triples 500')} --accept-all`, env);
   await vi.waitUntil(() => output.stderr.includes('racing') && output.stdout.includes('lost update'), { interval: 10, timeout: 120_000 });
   child.kill('SIGINT');
@@ -72,7 +72,7 @@ test('Ctrl-C leaves a report, after a line of progress for each phase', async ()
 });
 
 test('Ctrl-C ends a search whose main thread is busy', { tags: 'full' }, async () => {
-  const { child, output, ended } = start(project, SEARCH, { NODE_OPTIONS: '--require ./busy.cjs' });
+  const { child, output, ended } = start(project, SEARCH, { KELPIE_DST_PROGRESS: '1', NODE_OPTIONS: '--require ./busy.cjs' });
   await vi.waitUntil(() => output.stderr.includes('studying'), { interval: 10, timeout: 120_000 });
   child.kill('SIGINT');
   expect((await ended).stderr).toContain('interrupted while comparing states');

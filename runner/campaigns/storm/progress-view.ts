@@ -1,48 +1,21 @@
-/** Shows the progress of a storm on stderr: a bar on a terminal, otherwise a line from time to time. */
-import cliProgress from 'cli-progress';
+/** The runs of a storm so far, their rate and an estimate of the rest. */
 import { grouped } from '../../../reports/text.js';
-import { LINE_EVERY_MS, showsProgress, SILENCE_MS_MAX } from '../../output/progress-lines.js';
-import { ownStream } from '../../output/program-output.js';
+import { ProgressLines, roughly } from '../../output/progress-lines.js';
 
-export interface ProgressView {
-  /** @param total if it has grown */
-  update(runs: number, failed: number, total?: number): void;
-  end(): void;
-}
-
-export function progressView(total: number, done: number, stream: NodeJS.WriteStream, quiet: boolean, unit = 'runs'): ProgressView {
-  if (stream.isTTY) return bar(total, done, ownStream(stream), unit);
-  return quiet || !showsProgress() ? { update: () => {}, end: () => {} } : lines(total, done, stream, unit);
-}
-
-function bar(total: number, done: number, stream: NodeJS.WriteStream, unit: string): ProgressView {
-  const format = `{bar} {value}/{total} ${unit}  {rate}/s  {failed} failed  {eta_formatted} left`;
-  const view = new cliProgress.SingleBar({ format, stream, clearOnComplete: true, hideCursor: true }, cliProgress.Presets.shades_classic);
-  const rate = rateSince(done);
-  view.start(total, done, { failed: 0, rate: '0.0' });
-  return {
-    update(runs, failed, now = total) {
-      view.setTotal(now);
-      view.update(runs, { failed, rate: rate(runs) });
-    },
-    end: () => view.stop(),
-  };
-}
-
-function lines(total: number, done: number, stream: NodeJS.WriteStream, unit: string): ProgressView {
-  const rate = rateSince(done);
-  let nextMs = performance.now() + SILENCE_MS_MAX;
-  return {
-    update(runs, failed, now = total) {
-      if (performance.now() < nextMs) return;
-      nextMs = performance.now() + LINE_EVERY_MS;
-      stream.write(`${grouped(runs)} of ${grouped(now)} ${unit}, ${rate(runs)} per second, ${grouped(failed)} failed\n`);
-    },
-    end: () => {},
-  };
-}
-
-function rateSince(done: number): (runs: number) => string {
+/** @param before the runs that a resumed storm had at its start */
+export function showProgress(
+  total: number,
+  before: number,
+  now: () => readonly [runs: number, failed: number],
+  isQuiet: boolean,
+): ProgressLines {
   const begunMs = performance.now();
-  return (runs) => ((runs - done) / Math.max(0.001, (performance.now() - begunMs) / 1_000)).toFixed(1);
+  const lines = new ProgressLines(isQuiet, { isSearch: true });
+  lines.doing(() => {
+    const [runs, failed] = now();
+    const perMs = (runs - before) / Math.max(1, performance.now() - begunMs);
+    const left = perMs > 0 && runs < total ? `, about ${roughly((total - runs) / perMs)} left` : '';
+    return `${grouped(runs)} of ${grouped(total)} runs, ${(perMs * 1_000).toFixed(1)} per second, ${grouped(failed)} failed${left}`;
+  });
+  return lines;
 }

@@ -6,7 +6,8 @@ import { counted } from '../../../reports/text.js';
 import { messageOf } from '../../../src/core/values.js';
 import { writeConfirmation } from '../../campaigns/races/confirmation/confirmation.js';
 import type { Found } from '../../campaigns/races/findings.js';
-import { type RacesProgress, showProgress } from '../../campaigns/races/progress.js';
+import { showProgress } from '../../campaigns/races/progress.js';
+import type { ProgressLines } from '../../output/progress-lines.js';
 import { writeReport } from '../../campaigns/races/reporting.js';
 import { Runs, Stopped } from '../../campaigns/races/running/runs.js';
 import { Threads } from '../../campaigns/races/running/threads.js';
@@ -24,7 +25,7 @@ export class Search {
   readonly #threads: Threads;
   readonly #runs: Runs;
   readonly #explorer: Explorer;
-  readonly #progress: RacesProgress;
+  readonly #progress: ProgressLines;
 
   constructor(opened: Opened) {
     const { args, signal, settings, project, begunMs, budgetMs, shard, queued, resumable } = opened;
@@ -50,7 +51,7 @@ export class Search {
       share: shard ?? queued,
       onFinding: (found) => this.#keep(found),
     });
-    this.#progress = showProgress(this.#explorer, this.#runs, process.stderr, args.json);
+    this.#progress = showProgress(this.#explorer, this.#runs, args.json);
   }
 
   /** Returns why it has stopped early, if it has. */

@@ -8,7 +8,7 @@ import { mayBeAccepted } from '../../campaigns/storm/causes/acceptance.js';
 import { FailureLog } from '../../campaigns/storm/failure-log.js';
 import { reproduceOf } from '../../campaigns/storm/tally.js';
 import { runsOf } from '../../campaigns/storm/plan.js';
-import { progressView } from '../../campaigns/storm/progress-view.js';
+import { showProgress } from '../../campaigns/storm/progress-view.js';
 import type { Failure, SeedResult } from '../../campaigns/storm/seed-result.js';
 import type { Stopped, StormOptions } from '../../campaigns/storm/storm-options.js';
 import { runStorm } from '../../campaigns/storm/storm.js';
@@ -19,8 +19,6 @@ import type { Visits } from '../../spec-checking/conformance/visits.js';
 import type { Begun } from './begin.js';
 import { CHECKED_ONE_IN } from './flags.js';
 import { commandsOf } from './seed-commands.js';
-
-const SHOW_EVERY_MS = 1_000;
 
 export interface Ran {
   /** Undefined if every seed has run. */
@@ -36,26 +34,23 @@ export interface Ran {
 export async function runSeeds(storm: Begun, pool: WatchedPool): Promise<Ran> {
   const { args, plan, gathered, shared, signal } = storm;
   const { tally } = gathered;
-  const view = progressView(runsOf(plan), storm.runsBefore, process.stderr, args.json);
   const coverage = args.coverage ? new (await import('../../coverage/storm-coverage.js')).StormCoverage() : undefined;
   // Runs that wait for TLC count as done, or the count would stand still for minutes.
   let waiting = 0;
-  const show = (): void => view.update(tally.runs + waiting, tally.failed);
   const onWaiting = (runs: number): void => void (waiting = runs);
   const cutOff: number[] = [];
   const onCutOff = (position: number): void => void cutOff.push(position);
-  const showing = setInterval(show, SHOW_EVERY_MS);
+  const progress = showProgress(runsOf(plan), storm.runsBefore, () => [tally.runs + waiting, tally.failed], args.json);
   try {
     // A resumed storm may already have its first failure.
-    const own = mustStop(storm) ? 'fail-fast' : await runStorm(plan, { ...optionsOf(storm, pool, show, coverage), onWaiting, onCutOff });
+    const own = mustStop(storm) ? 'fail-fast' : await runStorm(plan, { ...optionsOf(storm, pool, coverage), onWaiting, onCutOff });
     const stopped = shared === undefined ? own : await stoppedOf(shared, own, plan, gathered, signal);
     return { stopped, cutOff, unwritten: undefined, coverage };
   } catch (error) {
     if (!(error instanceof UsageError && isOutOfSpace(error)) || tally.failed === 0) throw error;
     return { stopped: 'interrupted', cutOff, unwritten: error, coverage };
   } finally {
-    clearInterval(showing);
-    view.end();
+    progress.end();
     gathered.seal();
   }
 }
@@ -65,7 +60,7 @@ const isNew = (failure: Failure, { acceptance }: Begun): boolean => !mayBeAccept
 const mustStop = (storm: Begun): boolean =>
   storm.args['fail-fast'] && storm.gathered.tally.failures.some((failure) => isNew(failure, storm));
 
-function optionsOf(storm: Begun, pool: WatchedPool, show: () => void, coverage: StormCoverage | undefined): StormOptions {
+function optionsOf(storm: Begun, pool: WatchedPool, coverage: StormCoverage | undefined): StormOptions {
   const { args, plan, project, gathered, shared, workers, budget } = storm;
   const { catalogue } = project;
   const { done } = gathered;
@@ -98,12 +93,12 @@ function optionsOf(storm: Begun, pool: WatchedPool, show: () => void, coverage: 
     },
     onResults(batch, visits) {
       logNew(batch);
-      return gather(batch, visits, storm, show);
+      return gather(batch, visits, storm);
     },
   };
 }
 
-async function gather(batch: readonly SeedResult[], visits: readonly Visits[], storm: Begun, show: () => void): Promise<void> {
+async function gather(batch: readonly SeedResult[], visits: readonly Visits[], storm: Begun): Promise<void> {
   const { args, plan, project, gathered, shared } = storm;
   const caveat = storm.store?.caveat;
   const results = caveat === undefined ? batch : batch.map((one) => ({ ...one, caveats: [...(one.caveats ?? []), caveat] }));
@@ -117,7 +112,6 @@ async function gather(batch: readonly SeedResult[], visits: readonly Visits[], s
     // Before they go to the Redis, so that losing it loses no results.
     gathered.add(results, visits);
   }
-  show();
   if (shared === undefined) return;
   try {
     await shared.put(results, visits);

@@ -8,7 +8,7 @@ import { findProgram } from '../../../src/servers/lockstep/programs.js';
 import { isDatabase, type Server, serversOf } from '../draft-servers.js';
 import { appOf, descriptionName, type FirstRaces } from '../races-draft.js';
 import { routesOf } from '../read-routes.js';
-import { installedAt, servicePackages } from '../service-packages.js';
+import { servicePackages } from '../service-packages.js';
 import { ignoredIn, ignoreInGit } from '../../files/git-ignore.js';
 import { OWNER_ONLY, unwritten, writeWholeSync } from '../../files/write-whole.js';
 import { printText } from '../../output/print.js';
@@ -18,6 +18,7 @@ import { isProved, proofText, prove } from './proof/prove.js';
 import { type Attempt, bestAttempt, mockedServers } from './proof/repairs.js';
 import { variableNames } from './recorded-variables.js';
 import { runTests, type Tested } from './run-tests.js';
+import { installedAt } from '../../../src/node/loader/project-folder.js';
 
 /** The findings of `races` go there too, and show the same rows. */
 const OWN_DIRECTORY = '.kelpie-dst';

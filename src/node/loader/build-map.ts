@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, relative, resolve } from 'node:path';
 import { unescape } from 'node:querystring';
 import { fileURLToPath } from 'node:url';
+import { up as upwards } from 'empathic/walk';
 import type { SourceMapSegment, TraceMap } from '@jridgewell/trace-mapping';
 import { library } from './libraries.js';
 import { isPackaged } from './resolution.js';
@@ -25,9 +26,6 @@ interface MapFile {
   readonly sourceRoot?: string;
   readonly sections?: readonly { readonly map: MapFile }[];
 }
-
-const upwards = (directory: string): readonly string[] =>
-  dirname(directory) === directory ? [directory] : [directory, ...upwards(dirname(directory))];
 
 /** Where a source may be. Bundlers write URLs, some with escapes, and some with the query of a loader. */
 function candidatesOf(source: string, directory: string): readonly string[] {

@@ -1,8 +1,9 @@
 /** A checkout of the previous version that lacks its own `node_modules` finds those of the current one, in a directory above it. */
-import { existsSync, readFileSync, realpathSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { loading } from '../../sim/guard/gate.js';
 import type { EntryFile } from './entry-file.js';
+import { installedAt } from './project-folder.js';
 
 /** By both projects. The simulations of a thread bound it. */
 const known = new Map<string, readonly string[]>();
@@ -15,12 +16,6 @@ function dependenciesOf(root: string): Readonly<Record<string, unknown>> {
     // The loader reports a manifest that matters.
     return {};
   }
-}
-
-function installedAt(name: string, directory: string): string | undefined {
-  const path = join(directory, 'node_modules', name);
-  if (existsSync(path)) return realpathSync(path);
-  return dirname(directory) === directory ? undefined : installedAt(name, dirname(directory));
 }
 
 /** See `EntryProgram.sharedPackages`. */

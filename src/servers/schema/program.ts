@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
+import { any as findAny } from 'empathic/find';
 import type { ProgramOptions } from '../../core/environment.js';
 import { serverError } from '../../core/real-servers.js';
 import { UsageError } from '../../core/usage-error.js';
@@ -60,9 +61,8 @@ function filesBelow(path: string): readonly string[] {
 
 /** In a monorepo it lies above the project. */
 function lockFileAbove(directory: string): string {
-  const file = LOCK_FILES.map((name) => join(directory, name)).find((path) => existsSync(path));
-  if (file !== undefined) return readFileSync(file, 'utf8');
-  return dirname(directory) === directory ? '' : lockFileAbove(dirname(directory));
+  const file = findAny(LOCK_FILES, { cwd: directory });
+  return file === undefined ? '' : readFileSync(file, 'utf8');
 }
 
 /** The thread of the migration does not know who made the server. */

@@ -76,13 +76,16 @@ test('migrations that are not run are named, and other files are not', () => {
 });
 
 test.each([
-  ['UTF-16', Buffer.from('\uFEFFKöln €', 'utf16le'), 0],
-  ['gzip', gzipSync('Köln €'), 0],
-  ['a declared encoding', Buffer.from("SET client_encoding = 'LATIN9';Köln \xa4", 'latin1'), 0],
-  ['Windows-1252', Buffer.from('Köln \x80', 'latin1'), 1],
-])('a file in %s keeps its letters', (_name, bytes, count) => {
-  const { sql, caveats } = read({ dump: bytes }, './dump');
-  expect([sql, caveats.length]).toEqual(['Köln €', count]);
+  ['UTF-16', Buffer.from('\uFEFFKöln €', 'utf16le')],
+  ['gzip', gzipSync('Köln €')],
+])('a file in %s keeps its letters', (_name, bytes) => {
+  expect(read({ dump: bytes }, './dump')).toMatchObject({ sql: 'Köln €', caveats: [] });
+});
+
+test('a file in another encoding is refused with the option of its dump', () => {
+  expect(() => read({ dump: Buffer.from('Köln', 'latin1') }, './dump')).toThrow(
+    /file dump of postgres\(\) cannot be read: .* --encoding UTF8$/,
+  );
 });
 
 test('an archive of pg_dump is refused with the command that converts it', () => {

@@ -128,11 +128,6 @@ function notRun(given: string, names: readonly string[], maker: string): Caveat 
   };
 }
 
-const guessedEncoding = (file: string, maker: string): Caveat => ({
-  id: `${maker}/schema-encoding/${file}`,
-  text: `The schema file ${file} is not in UTF-8, and was read as Windows-1252 (Latin-1). In another encoding, its letters are wrong. Save it as UTF-8${maker === 'mysql' ? ', or dump it with --hex-blob if it has binary values' : ''}.`,
-});
-
 function filesAt(given: string, owner: SchemaOwner, onCaveat: OnCaveat): readonly string[] {
   const path = existingPath(given, owner);
   if (!statSync(path).isDirectory()) return [path];
@@ -163,11 +158,10 @@ function downSectionIn(text: string): RegExp {
 /** Keeps the line numbers. */
 const forwardSql = (text: string): string => text.replace(downSectionIn(text), (section) => section.replace(/[^\n]/g, ''));
 
-function scriptAt(path: string, { maker, directory }: SchemaOwner, onCaveat: OnCaveat): Script {
+function scriptAt(path: string, { maker, directory }: SchemaOwner): Script {
   const file = relative(directory, path);
   const name = `the schema file ${file}`;
-  const { text, isGuessed } = scriptText(readFileSync(path), `${name} of ${maker}()`, maker);
-  if (isGuessed) onCaveat(guessedEncoding(file, maker));
+  const text = scriptText(readFileSync(path), `${name} of ${maker}()`, maker);
   return { name, sql: DUMP.test(text) ? text : forwardSql(text) };
 }
 
@@ -178,7 +172,7 @@ export function scriptsOf(schema: string | SchemaFiles | undefined, owner: Schem
   return [schema.files]
     .flat()
     .flatMap((given) => filesAt(given, owner, onCaveat))
-    .map((path) => scriptAt(path, owner, onCaveat));
+    .map((path) => scriptAt(path, owner));
 }
 
 export const lineAt = ({ sql }: Script, position: number): number => sql.slice(0, position).split('\n').length;

@@ -4,7 +4,8 @@
  *
  * The binary has no names. A function is found by a string that it uses, a variable by the code that reads it. What is not found throws.
  */
-import { codeStart, type FunctionBody, i32Const, Reader, unsigned, type WasmModule } from './wasm-module.js';
+import { Reader, unsigned } from '../../../wire/wasm-sections.js';
+import { codeStart, type FunctionBody, i32Const, type WasmModule } from './wasm-module.js';
 
 /** Edited code calls JavaScript through this import, which PostgreSQL never uses. It takes a `HOST_CALL` and three arguments. */
 export const HOST_IMPORT = '__syscall_fchmodat2';

@@ -1,55 +1,10 @@
 /** Reads the parts of a WebAssembly module that the edits need, and writes the module again with other function bodies. */
+import { Reader, type Sections, sectionsOf, unsigned } from '../../../wire/wasm-sections.js';
 
 const SECTION = { import: 2, function: 3, type: 1, global: 6, export: 7, element: 9, code: 10, data: 11 } as const;
-const HEADER_BYTES = 8;
 const FUNCTION_KIND = 0;
 const MEMORY_KIND = 2;
 const GLOBAL_KIND = 3;
-
-/** Reads LEB128 numbers and blocks of bytes with a length in front. */
-export class Reader {
-  readonly bytes: Buffer;
-  at: number;
-
-  constructor(bytes: Buffer, at = 0) {
-    this.bytes = bytes;
-    this.at = at;
-  }
-
-  byte(): number {
-    return this.bytes.readUInt8(this.at++);
-  }
-
-  number(): number {
-    for (let value = 0, weight = 1; ; weight *= 128) {
-      const byte = this.byte();
-      value += (byte & 127) * weight;
-      if (byte < 128) return value;
-    }
-  }
-
-  block(): Buffer {
-    const length = this.number();
-    this.at += length;
-    return this.bytes.subarray(this.at - length, this.at);
-  }
-
-  list<T>(read: () => T): T[] {
-    return Array.from({ length: this.number() }, read);
-  }
-
-  /** The value of the expression `i32.const N; end`. */
-  constant(): number {
-    this.at++;
-    const value = this.number();
-    this.at++;
-    return value;
-  }
-}
-
-export function unsigned(value: number): number[] {
-  return value < 128 ? [value] : [(value & 127) | 128, ...unsigned(value >>> 7)];
-}
 
 /** The instruction `i32.const`, for a value that is not negative. */
 export function i32Const(value: number): number[] {
@@ -75,16 +30,11 @@ export class WasmModule {
   /** The functions that follow them. Edits replace their `bytes`. */
   readonly bodies: readonly FunctionBody[];
   readonly #bytes: Buffer;
-  readonly #sections = new Map<number, { readonly start: number; readonly content: number; readonly end: number }>();
+  readonly #sections: Sections;
 
   constructor(bytes: Buffer) {
     this.#bytes = bytes;
-    for (const reader = new Reader(bytes, HEADER_BYTES); reader.at < bytes.length; ) {
-      const start = reader.at;
-      const id = reader.byte();
-      const { length } = reader.block();
-      this.#sections.set(id, { start, content: reader.at - length, end: reader.at });
-    }
+    this.#sections = sectionsOf(bytes);
     this.imports = this.#list(SECTION.import, importedFunction).filter((name) => name !== undefined);
     const parameters = this.#list(SECTION.type, (reader) => {
       reader.byte();

@@ -7,7 +7,8 @@
  *
  * The code also finds that the memory has the size 0. Only `sbrk` reads that, and so it calls the host whenever the heap grows.
  */
-import { type FunctionBody, i32Const, Reader, unsigned } from './wasm-module.js';
+import { Reader, unsigned } from '../../../wire/wasm-sections.js';
+import { type FunctionBody, i32Const } from './wasm-module.js';
 
 export const PAGE_BYTES = 4_096;
 export const MARK_SHIFT = 10;

@@ -5,7 +5,8 @@
  * The format is that of https://github.com/WebAssembly/tool-conventions/blob/main/DynamicLinking.md.
  */
 import { posix } from 'node:path';
-import { Reader, WasmModule } from '../binary/wasm-module.js';
+import { Reader } from '../../../wire/wasm-sections.js';
+import { WasmModule } from '../binary/wasm-module.js';
 import { PAGE_BYTES, withWriteBarrier } from '../binary/write-barrier.js';
 import { LAYOUT, type Memory } from './memory.js';
 import { type CompiledModule, type Exports, type Global, type Table, Wasm } from './web-assembly.js';
