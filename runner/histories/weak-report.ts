@@ -77,8 +77,8 @@ export function weakReport(model: string, input: WeakInput, result: WeakResult, 
 }
 
 /**
- * A model that released versions checked for linearizability keeps its verdicts and fields, except for a history that only the weak checker
- * accepts, or that leaves a loss open.
+ * Some weak models have the verdicts and fields of linearizability, except for a history that only the weak checker accepts, or that leaves a
+ * loss open.
  * @param needsDocument if false, no order is searched only for the fields of the JSON document
  */
 export async function weakOrOrderReport(

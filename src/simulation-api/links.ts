@@ -22,7 +22,7 @@ export function linkControl(hosts: Hosts): Pick<Sim, 'partition' | 'heal' | 'hol
     };
   return {
     partition: method('partition', { isCut: true }),
-    // A released program may pass `sim.heal` as a callback, which then gets other arguments.
+    // A program may pass `sim.heal` as a callback, which then gets other arguments.
     heal: (a?: HostGroup, b?: HostGroup, options?: LinkOptions) =>
       typeof a === 'string' || Array.isArray(a) ? method('heal', { isCut: false })(a, b, options) : hosts.heal(),
     hold: method('hold', { isHolding: true }),

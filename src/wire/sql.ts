@@ -8,7 +8,7 @@ import { statementsIn } from './sql-statements.js';
 import { codeOf, replaceQuoted } from './sql-tokens.js';
 
 const SIGNATURE_LENGTH = 60;
-/** Saved cases name statements by their signatures, so this stays as it was released, without the rules of `sql-tokens.ts`. */
+/** Saved cases name statements by their signatures, so this must not change, and lacks the rules of `sql-tokens.ts`. */
 const VALUE_OR_COMMENT = /'(?:[^']|'')*'|(?<!\$)\b\d+(?:\.\d+)?\b|\/\*[\s\S]*?\*\//g;
 
 /** PostgreSQL and MySQL take every character outside ASCII for a letter. */

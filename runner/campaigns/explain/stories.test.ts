@@ -26,8 +26,14 @@ import { Budgeted } from '../../runs/reruns.js';
 type Placed = readonly (readonly [host: string, operation: string, action: StepAction])[];
 
 /** Runs the program with faults before the first steps that contain these words. Paths in the text are cut to their file names. */
-async function report(program: SimulationProgram, placed: Placed = [], work = Infinity, timed: readonly FaultDraw[] = []) {
-  const scenario = simulation('story', program);
+async function report(
+  program: SimulationProgram,
+  placed: Placed = [],
+  work = Infinity,
+  timed: readonly FaultDraw[] = [],
+  failsOnCrash = true,
+) {
+  const scenario = simulation('story', { failsOnCrash }, program);
   await prepareHere(scenario);
   const plain = plainCase(scenario);
   const base = {
@@ -398,6 +404,8 @@ test('a stall does not take a response for something that the waiting host sent'
   expect(story).not.toContain('last sent client');
 });
 
+const reportWithCrashes = (program: SimulationProgram) => report(program, [], Infinity, [], false);
+
 test('a stall names the line that waits, the last progress and the errors of a restarted host', async () => {
   const file = programs({
     'worker.js': `setInterval(() => console.log('alive'), 1000);
@@ -407,7 +415,7 @@ test('a stall names the line that waits, the last progress and the errors of a r
       })();`,
     'flaky.js': "setTimeout(() => { throw new Error('no configuration'); }, 10);",
   });
-  const { story } = await report(async (sim) => {
+  const { story } = await reportWithCrashes(async (sim) => {
     const worker = sim.host('worker', file('worker.js'));
     sim.host('flaky', file('flaky.js'), { restart: 'always' });
     await sim.eventually('two jobs are done', () => worker.logs.includes('job 2 done'), { withinMs: 10_000 });
@@ -426,14 +434,14 @@ test.each([
   ],
 ])('a program that fails at every start ends the run: %s', async (source, reason) => {
   const app = programs({ 'app.js': source })('app.js');
-  const { run } = await report((sim) => sim.host('app', app, { restart: 'always' }).listening());
+  const { run } = await reportWithCrashes((sim) => sim.host('app', app, { restart: 'always' }).listening());
   expect(run.verdict).toBe('crash');
   expect(run.reason).toMatch(reason);
 });
 
 test('a program that fails until its database is there goes on restarting', async () => {
   const app = programs({ 'app.js': "require('net').connect(6379, 'cache', () => process.exit(0))" })('app.js');
-  const { run, trace } = await report(async (sim) => {
+  const { run, trace } = await reportWithCrashes(async (sim) => {
     const { finished } = sim.host('app', app, { restart: 'on-failure' });
     await sim.sleep(50_000);
     sim.host('cache', redis());

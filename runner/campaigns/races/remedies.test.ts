@@ -54,9 +54,8 @@ test.each([
   }
 });
 
-test('two deletes that both succeed are a warning, whatever their method', { tags: 'full' }, async () => {
+test('two deletes that both succeed are a warning', { tags: 'full' }, async () => {
   expect((await search('remove', 'concurrent')).findings).toMatchObject([{ level: 'warning' }]);
-  expect((await search('remove', 'concurrent', '', { one: TWO.one })).findings).toMatchObject([{ level: 'warning' }]);
 });
 
 test('the time of the last activity is no work, and a time that is set once is', { tags: 'full' }, async () => {

@@ -91,7 +91,7 @@ export function checkHistory(
 export const divideHistory = (model: HistoryModelName, file: string, invocations: readonly Invocation[], shares: number): DividedHistory =>
   checks[nameOf(model)].divide(file, invocations, shares);
 
-/** `set-full` and `total-queue` are weak models that released versions checked for linearizability. A history that passed then still does. */
+/** `set-full` and `total-queue` are weak models that pass every linearizable history. */
 export const passesIfLinearizable = (model: WeakModelName): boolean => model in JEPSEN_NAMES;
 
 /** Whether such a model still needs the search for an order. Of all violations, only values that stay in a queue can have one. */

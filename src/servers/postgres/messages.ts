@@ -167,14 +167,6 @@ export class MessageReader {
   }
 }
 
-const endOf = (message: Buffer, from: number): number => message.indexOf(0, from);
-
-/** The SQL of a message, for the log. Undefined for messages without. */
-export function sqlOf(type: string, message: Buffer): string | undefined {
-  const start = type === 'Q' ? 1 + LENGTH_BYTES : type === 'P' ? endOf(message, 1 + LENGTH_BYTES) + 1 : undefined;
-  return start === undefined ? undefined : message.toString('utf8', start, endOf(message, start));
-}
-
 const READY = 'Z'.charCodeAt(0);
 const READY_BYTES = 1 + LENGTH_BYTES + 1;
 
