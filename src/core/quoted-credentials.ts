@@ -2,17 +2,17 @@
 import { MASK } from './secrets/known-secrets.js';
 
 const URL_REST = /:\/\/[^\s"<>]+/g;
-/** A password may contain `@`: the last one before the path ends it. */
-const USER_INFO = /^:\/\/[^/]*@/;
+/** A password may contain `@`, and `/` unless it looks like a port. */
+const USER_INFO = /^:\/\/(?:[^/]*|[^/:[]*:(?!\d+\/)[^@]*)@/;
 /** Any value of a query may be a key, whatever its name is. */
 const QUERY_VALUE = /([?&;][^=?&;#]+=)[^&;#']+/g;
 /** "Basic authentication" is no header. */
 const AUTHORIZATION = /\b((?:Bearer|Basic) )(?![A-Z]?[a-z-]{1,15}\.?(?![\w+/=.~-]))[\w+/=.~-]{8,}/g;
-/** As in the connection strings of PostgreSQL and ODBC. */
-const PASSWORD = /\b((?:password|pwd)=)[^\s;&"']+/gi;
+/** In a connection string, a header or JSON. `password: ` begins the messages of schemas. */
+const NAMED = /(\b(?:password|pwd)=|-api-key: )[^\s;&"']+|("[\w-]*(?:password|secret|api[_-]?key|access_?token)": ?")(?:[^"\\]|\\.)+/gi;
 
 export const withoutQuotedCredentials = (text: string): string =>
   text
     .replace(URL_REST, (rest) => rest.replace(USER_INFO, `://${MASK}@`).replace(QUERY_VALUE, `$1${MASK}`))
     .replace(AUTHORIZATION, `$1${MASK}`)
-    .replace(PASSWORD, `$1${MASK}`);
+    .replace(NAMED, `$1$2${MASK}`);

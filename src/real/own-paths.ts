@@ -1,5 +1,5 @@
 /** The files of a node, which its sandboxes must not see. */
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { dirname, join, resolve, sep } from 'node:path';
 import type { NodeConfig } from './node-config.js';
 
@@ -33,12 +33,16 @@ function projectOf(file: string): string {
   return project;
 }
 
+/** Those of flags such as `--env-file` and `--import`, with or without `=`. */
+const filesOfFlags = (): readonly string[] =>
+  process.execArgv.map((word) => word.replace(/^--[\w-]+=/, '')).filter((path) => existsSync(path) && statSync(path).isFile());
+
 export function ownPathsOf(config: NodeConfig, { configFile, modules = config.actors ?? [] }: NodeSources = {}): OwnPaths {
   const { dataDirectory, database, secretFile, tls, http } = config;
   const sources = [configFile, process.argv[1], ...modules].filter((file) => file !== undefined);
   const store = database.kind === 'embedded' ? database.directory : (database.clusterFile ?? process.env['FDB_CLUSTER_FILE']);
   const credentials = [secretFile, tls?.key, http?.tokenFile, http?.tls?.key];
-  const given = [dataDirectory, store, configFile, ...credentials].filter((path) => path !== undefined);
+  const given = [dataDirectory, store, configFile, ...credentials, ...filesOfFlags()].filter((path) => path !== undefined);
   return {
     application: [process.cwd(), ...sources.map(projectOf), ...modules.map((file) => resolve(file))],
     private: [...given.map((path) => resolve(path)), resolve('.env'), '/dev/stdout', '/dev/stderr'],

@@ -15,6 +15,7 @@ import {
   PortError,
   SandboxError,
 } from '../core/ports.js';
+import { credentialsIn } from '../core/secrets/named-values.js';
 import { ChatCompletions } from '../chat/chat-completions.js';
 import { CertificateWatch } from './certificate-watch.js';
 import { configuredServices } from './configured-services.js';
@@ -22,7 +23,7 @@ import { RealClock } from './clock.js';
 import { watchCluster } from './cluster-watch.js';
 import { openFoundationDatabase } from './fdb-database.js';
 import { findClusterFile, localClusterFileWarning } from './fdb-module.js';
-import { credentialsOfEnvironment, credentialsOfHeader, masking, type WithoutCredentials } from './known-credentials.js';
+import { credentialsOfEnvironment, credentialsOfHeader, masking } from './known-credentials.js';
 import { lockDirectory } from './directory-lock.js';
 import { openFiles } from './files.js';
 import { type HttpService, HttpServices } from './http-services.js';
@@ -72,12 +73,6 @@ export async function realPlatform(config: NodeConfig, { logs, signals, sources 
   }
   const clock = new RealClock();
   const random = new RealRandom();
-  const tracer = new LogTracer({
-    node: config.node,
-    level: config.log.level,
-    withoutCredentials: credentialMask(config),
-    ...(logs === undefined ? {} : { destination: logs }),
-  });
   const addresses = serviceAddresses(config);
   const http = new HttpServices({ services: addresses, clock });
   const { model } = config.services;
@@ -86,6 +81,12 @@ export async function realPlatform(config: NodeConfig, { logs, signals, sources 
     setting: 'secret',
     file: config.secretFile,
     variable: config.secretFromEnvironment,
+  });
+  const tracer = new LogTracer({
+    node: config.node,
+    level: config.log.level,
+    withoutCredentials: masking([secret ?? '', ...(await credentialsOf(config, addresses))]),
+    ...(logs === undefined ? {} : { destination: logs }),
   });
   const opened: { close(): Promise<void> }[] = [http];
   const closeAll = async (): Promise<void> => {
@@ -234,7 +235,8 @@ export function serviceAddresses(config: NodeConfig): Map<string, HttpService> {
     // `fetch` refuses a URL with credentials, in an error that quotes them.
     const url = new URL(service.baseUrl);
     if (url.username !== '' || url.password !== '') {
-      if (new Headers(headers).has('authorization')) refuse('baseUrl', 'it has a user or password, and there is a header authorization; remove one');
+      if (new Headers(headers).has('authorization'))
+        refuse('baseUrl', 'it has a user or password, and there is a header authorization; remove one');
       add('baseUrl', 'authorization', `Basic ${Buffer.from(`${unescape(url.username)}:${unescape(url.password)}`).toString('base64')}`);
     }
     services.set(name, { baseUrl: url.origin + url.pathname, headers });
@@ -242,11 +244,19 @@ export function serviceAddresses(config: NodeConfig): Map<string, HttpService> {
   return services;
 }
 
-/** Masks the credentials of the environment and of the node's services. Errors: those of `serviceAddresses`. */
-export function credentialMask(config: NodeConfig): WithoutCredentials {
-  const authorizations = [...serviceAddresses(config).values()].map(({ headers }) => new Headers(headers).get('authorization') ?? '');
-  const named = [config.secretFromEnvironment, config.http?.tokenFromEnvironment].map((name = '') => process.env[name] ?? '');
-  return masking([...credentialsOfEnvironment(), ...named, ...authorizations.flatMap(credentialsOfHeader)]);
+/** Errors: ConfigError. */
+async function credentialsOf(
+  { node, http, services }: NodeConfig,
+  addresses: ReadonlyMap<string, HttpService>,
+): Promise<readonly string[]> {
+  const token = await readSecret(`node ${node}`, { setting: 'http.token', file: http?.tokenFile, variable: http?.tokenFromEnvironment });
+  const ofHeaders = [...addresses].flatMap(([service, { headers = {} }]) =>
+    Object.entries(headers).flatMap(([name, value]) => {
+      const isCredential = name === 'authorization' || Object.hasOwn(services[service]?.headersFromEnvironment ?? {}, name);
+      return isCredential ? credentialsOfHeader(value) : credentialsIn(name, value);
+    }),
+  );
+  return [token ?? '', ...ofHeaders, ...credentialsOfEnvironment()];
 }
 
 /** Whether `fetch` accepts it. */

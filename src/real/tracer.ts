@@ -26,12 +26,15 @@ const TOPIC_PAUSE_MILLIS = 60_000;
 
 export class LogTracer implements Tracer {
   readonly log: Logger;
+  /** Masks the credentials that the node knows. */
+  readonly withoutCredentials: WithoutCredentials;
   readonly #node: NodeId;
   readonly #counters = new Map<string, number>();
   readonly #topicsLoggedAt = new Map<string, number>();
 
   constructor({ node, level, destination, withoutCredentials = (line) => line }: LogTracerOptions) {
     this.#node = node;
+    this.withoutCredentials = withoutCredentials;
     const options = { level, base: { node, pid: process.pid }, serializers: { err: (error: unknown) => loggedError(error) } };
     const stream = destination ?? logOutput(node);
     this.log = pino(options, { write: (line) => stream.write(withoutCredentials(line).replace(UNESCAPED, escaped)) });

@@ -16,6 +16,7 @@ const Account = defineActor({
   state: () => 0,
   operations: {
     add: (ctx, amount) => (ctx.state += amount),
+    quote: (_, text) => Promise.reject(new Error(`${text} is wrong`)),
     take: (ctx, amount) => (ctx.state -= amount),
     connect: () => Promise.reject(new Error(`no route to postgres://app:private-1@db/shop?key=private-2 with ${process.env.SHOP_API_KEY}`)),
     pay: (ctx) =>
@@ -117,6 +118,18 @@ test('a credential in a thrown error reaches no caller, log or store', async () 
   expect(/private-\d/.exec(log.join('') + stored)?.[0]).toBeUndefined();
 });
 
+test.each(['private-4-0123456789', 'private-5'])('so does the credential %s of the node itself', async (credential) => {
+  writeFileSync(join(directory, 'secret'), 'private-4-0123456789\n');
+  vi.stubEnv('MODEL', 'private-5');
+  const services = { model: { baseUrl: 'http://127.0.0.1:1', headersFromEnvironment: { 'x-goog': 'MODEL' } } };
+  const quote = (node) =>
+    node
+      .actor(Account, 'a')
+      .quote(credential)
+      .catch(({ message }) => message);
+  expect(await withNode(quote, { services, secretFile: join(directory, 'secret') })).toBe('*** is wrong');
+});
+
 test('the log has no other fields of an error than its name, message, code and cause', () => {
   const error = Object.assign(new Error('failed', { cause: new Error('at http://a:private-1@b') }), {
     code: 'E1',
@@ -153,6 +166,9 @@ test('the own paths of a node are its projects, its data and its credentials', (
     secretFile: '/usr/share/secret',
     http: { port: 80, tokenFile: '/usr/share/token' },
   });
+  writeFileSync(join(directory, 'prod.env'), '');
+  process.execArgv.push(`--env-file=${join(directory, 'prod.env')}`);
+  onTestFinished(() => void process.execArgv.pop());
   const modules = [join(directory, 'shop/packages/a/actors.js'), '/usr/src/app/node_modules/b/actors.js'];
   expect(ownPathsOf(config, { configFile: '/usr/etc/n1.json', modules })).toEqual({
     application: expect.arrayContaining([process.cwd(), join(directory, 'shop'), '/usr/src/app', '/usr/etc']),
@@ -162,6 +178,7 @@ test('the own paths of a node are its projects, its data and its credentials', (
       '/usr/etc/n1.json',
       '/usr/share/secret',
       '/usr/share/token',
+      join(directory, 'prod.env'),
     ]),
   });
 });

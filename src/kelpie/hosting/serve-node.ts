@@ -15,7 +15,7 @@ import type { Micros, NodeId } from '../../core/ports.js';
 import { deferred } from '../../real/deferred.js';
 import type { StopOutcome } from '../../real/lifecycle.js';
 import type { NodeConfig } from '../../real/node-config.js';
-import { credentialMask, type RealPlatform } from '../../real/platform.js';
+import type { RealPlatform } from '../../real/platform.js';
 import { StoreCheck } from '../membership/store-check.js';
 import { defaultActorBytes, defaultWaitingBytes } from './request-memory.js';
 import { thrownLog } from './thrown-log.js';
@@ -86,7 +86,7 @@ export async function serveNode(platform: RealPlatform, { config, settings, acto
     { name: 'calls', start: (started: NodeAccess) => void (access = started) },
     ...(front === undefined ? [] : [front]),
   ];
-  const parts = { ...correctParts, logThrown: thrownLog(platform), withoutCredentials: credentialMask(config) };
+  const parts = { ...correctParts, logThrown: thrownLog(platform), withoutCredentials: platform.tracer.withoutCredentials };
   const node = new KelpieNode(platform, {
     config: settings.kelpie,
     parts,

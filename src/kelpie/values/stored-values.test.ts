@@ -40,6 +40,7 @@ test.each([
   [{ mean: Number.NaN }, 'the NaN in mean'],
   [{ ids: [1n] }, 'the bigint in ids[0]'],
   [cycle, "property 'self' closes the circle"],
+  [{ row: { [Symbol('key')]: 1 } }, 'the symbol in row'],
   [new Set(), 'the Set would be lost'],
 ])('%o is rejected with its path', (value, problem) => {
   expect(() => toStoredText(value, 'the state')).toThrow(problem);

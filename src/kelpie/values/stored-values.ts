@@ -62,7 +62,8 @@ class Survey {
       for (const name in fields) {
         if (fields[name] !== undefined && Object.hasOwn(fields, name) && !this.#keeps(fields[name])) return this.#within(`.${name}`);
       }
-      return true;
+      this.lost = Object.getOwnPropertySymbols(fields).find((key) => Object.prototype.propertyIsEnumerable.call(fields, key));
+      return this.lost === undefined;
     }
     this.lost = value;
     if (!isDate(value)) return hasOwnForm && this.allowsInstances;

@@ -1,6 +1,6 @@
 /**
- * Runs the programs of a root node as another user. Linux does not apply the limit on processes to root, even when a user namespace gives it
- * another number. So bubblewrap builds the sandbox as root, in a namespace that also has the real user `nobody`, and the command becomes that
+ * Runs the programs of a root node as another user. Even when a user namespace gives it another number, root owns the settings of the kernel and
+ * the files of root, and has no limit on processes. So bubblewrap builds the sandbox as root, in a namespace that also has the real user `nobody`, and the command becomes that
  * user before the program starts.
  */
 import type { ChildProcess } from 'node:child_process';

@@ -46,7 +46,7 @@ export class ProcessCommands implements CommandRunner {
     this.#settings = settings;
     this.#bubblewrap = bubblewrap;
     this.#processesMax = settings.isolation === 'bubblewrap' ? (settings.processesMax ?? 0) : 0;
-    this.#changesUser = this.#processesMax > 0 && isRealRoot();
+    this.#changesUser = settings.isolation === 'bubblewrap' && isRealRoot();
     this.programs = Object.keys(settings.programs).sort();
   }
 
@@ -60,7 +60,7 @@ export class ProcessCommands implements CommandRunner {
     if (why !== undefined) {
       if (isolation === 'limits-only') refuse(why, 'this machine cannot limit processes; use WebAssembly programs with the isolation wasm');
       const asRoot = this.#changesUser
-        ? `. As root, processesMax also needs setpriv (util-linux) in \`readable\` and the right to become user ${NOBODY}; otherwise run the node as another user, or set processesMax to null`
+        ? `. As root, it also needs setpriv (util-linux) in \`readable\` and the right to become user ${NOBODY}; otherwise run the node as another user`
         : '';
       refuse(
         why,

@@ -11,6 +11,7 @@ import { failsInSandbox, sandboxesContract, type SandboxesUnderTest } from '../.
 import type { SandboxCommand, SandboxError } from '../../core/ports.js';
 import { writeWasmPrograms } from '../fixtures/wasm-programs.js';
 import type { CommandRunner } from './command-runner.js';
+import { isRealRoot } from './other-user.js';
 import { ProcessCommands } from './process-commands.js';
 import { openSandboxes, RealSandboxes } from './real-sandboxes.js';
 import { sandboxSettings } from './sandbox-settings.js';
@@ -110,6 +111,14 @@ describe.skipIf(bubblewrap === undefined)('with bubblewrap', () => {
     expect(Buffer.from(sockets.output).toString()).toBe('');
     server.close();
     await close();
+  });
+
+  test.each([64, null])('with processesMax %s, a program is not root for the kernel', async (processesMax) => {
+    const sandboxes = await openSandboxes(join(folder, 'homes'), { ...settingsOfBubblewrap(), processesMax });
+    onTestFinished(() => sandboxes.close());
+    const sandbox = await sandboxes.create();
+    await sandbox.run(command('shell', 'touch own'));
+    expect((await stat(join(folder, 'homes', sandbox.id, 'own'))).uid).toBe(isRealRoot() ? 65_534 : process.getuid?.());
   });
 
   test('files outside of the home cannot fill the memory', async () => {
