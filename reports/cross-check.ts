@@ -82,6 +82,9 @@ export function leftIn(specs: readonly Pick<SpecCrossCheck, 'left'>[]): Followed
   return Object.keys(all).length === 0 ? undefined : all;
 }
 
+const withResult = (specs: readonly SpecCrossCheck[], result: SpecCrossCheck['result']): readonly SpecCrossCheck[] =>
+  specs.filter((spec) => spec.result === result);
+
 export const specsOf = ({ runs }: StormCrossCheck): readonly SpecCrossCheck[] => runs.flatMap(({ specs }) => specs);
 
 /** Why a cross-check proves nothing although TLC has not objected. Undefined if it confirms everything. */

@@ -160,6 +160,31 @@ export function rateLimitsOf(sent: SentTwice, rejection: WithoutWork | undefined
   return hasWork ? limiters.map((path) => ({ path, why: `it expires, and counts ${sent.request.name} before its work` })) : [];
 }
 
+/**
+ * Whether a new entry may be the work itself: something refers to it, it has the amount of the purchase, or a stock drops by one beside it.
+ * @param changes those of the request that has added it
+ */
+function mayBeWork(sent: SentTwice, { source, after }: Change, changes = sent.first): boolean {
+  const work = kept(changes).filter((change) => change.source !== source);
+  const amounts = work.map((change) => Math.abs(growthOf(change) ?? 0)).filter((amount) => amount > 1);
+  const columns = after.filter(({ path }) => path.lastIndexOf('.') === source.length);
+  const hasAmount = columns.some(({ value }) => amounts.includes(Math.abs(Number(value))) || Number(value) < 0);
+  const takesItem = work.some((change) => growthOf(change) === -1);
+  return hasAmount || takesItem || isReferenced(sent, source);
+}
+
+/**
+ * Whether a new entry only names the work with a label from the code, as `{ action: 'purchase' }` does.
+ * @param changes those of the request that has added it
+ */
+function isAuditEntry(sent: SentTwice, change: Change, changes = sent.first): boolean {
+  const data = sent.request.content + JSON.stringify(sent.state.flatMap(([own, value]) => (own === change.source ? [] : [value])));
+  const firstValues = sent.first.flatMap(({ after }) => after.map(({ value }) => value));
+  const isLabel = ({ value }: Leaf): boolean =>
+    typeof value === 'string' && /^\D/.test(value) && firstValues.includes(value) && !data.includes(`"${value}"`);
+  return change.after.some(isLabel) && !mayBeWork(sent, change, changes);
+}
+
 function isCommittedApart(sent: SentTwice, source: string): boolean {
   const isApart = isWrittenFirst(sent, source) || sent.result.messages.some(({ transaction, commits }) => transaction === 'end' && commits);
   const isOwnCommit = sent.result.messages.some(({ writes, commits }) => commits && writes.has(source));
