@@ -33,8 +33,7 @@ export const without = (stored: Fields, ...names: readonly string[]): Fields =>
 
 /** The 7 of 0.7.0, from an `origin`. Files have had one since 0.6.0, and those without count as 0. */
 export function releaseOf(origin: unknown): number {
-  const [major = 0, minor = 0] = String(fieldsOf(origin)['version'] ?? '0.0')
-    .split('.')
-    .map(Number);
+  const { version } = fieldsOf(origin);
+  const [major = 0, minor = 0] = typeof version === 'string' ? version.split('.').map(Number) : [];
   return major > 0 ? Number.POSITIVE_INFINITY : minor;
 }

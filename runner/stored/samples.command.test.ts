@@ -141,7 +141,7 @@ const CASES = [
 
 test('the table has every case of every release', () => {
   const files = readdirSync(SAMPLES, { recursive: true }).filter((path) => /(?:^|\/)(?:cases|saved)\/[^/]*\.json(?:\.gz)?$/.test(path));
-  expect(CASES.map(([path]) => path).sort()).toEqual(files.map((path) => path.replace(/\.gz$/, '')).sort());
+  expect(new Set(CASES.map(([path]) => path))).toEqual(new Set(files.map((path) => path.replace(/\.gz$/, ''))));
 });
 
 describe.each(CASES)('the case %s', (path, outcome, ...variables) => {

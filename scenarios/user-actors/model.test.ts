@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Checker } from '../../src/core/invariant.js';
 import { defineActor } from '../../src/kelpie/actor/define-actor.js';
-import type { ProgramEvent } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { actorModel } from './model.js';
 
@@ -24,7 +23,7 @@ type Verdict = ReturnType<NonNullable<Checker['finish']>>;
 /** Judges events in the order in which they are given. */
 function judgedBy(checker: Checker, events: readonly object[]): Verdict {
   for (const [index, body] of events.entries()) {
-    checker.observe({ index, at: index, node: 'c1', incarnation: 1, cause: -1, body: body as ProgramEvent } as TraceEvent);
+    checker.observe({ index, at: index, node: 'c1', incarnation: 1, cause: -1, body } as TraceEvent);
   }
   return checker.finish?.();
 }

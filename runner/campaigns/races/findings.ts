@@ -300,7 +300,7 @@ export class Findings {
   add(suspicion: TrialResult, recorded: Recorded, comparer: Comparer, declaration: Declaration | undefined): Found {
     const { planned, objection } = suspicion;
     const cause = causeOf(suspicion, comparer);
-    const { level, kind, culprit, refines } = cause;
+    const { kind, culprit, refines } = cause;
     const idOf = (ofKind: string): string => `${ofKind.replaceAll(' ', '-')}/${cause.rule ?? describedName(culprit.name)}`;
     const steps = recorded.recording?.steps ?? [];
     const { reason = '', remedy } = adviceOf(cause, objection, steps);

@@ -9,7 +9,7 @@ import type { Catalogue } from '../../../src/core/catalogue.js';
 /** Rejects with UsageError for a spec that cannot be checked on this machine, and for a mapping of a user that does not fit its spec. */
 export async function exploreFirst(
   signal: AbortSignal,
-  { mappings = [], specified, scenarios = [] }: Partial<Pick<Catalogue, 'mappings' | 'specified' | 'scenarios'>>,
+  { mappings = [], specified }: Partial<Pick<Catalogue, 'mappings' | 'specified'>>,
 ): Promise<void> {
   const onExplore = (module: string): void => printError(`exploring the spec ${module}`);
   let warned = false;
