@@ -5,7 +5,7 @@ import { amount, callers, concerns, LASTING_EPISODE, parameters } from '../param
 export const redisLoading = judging('redis', {
   id: 'database/redis-loading',
   summary: 'Redis with appendOnly is slow to load its data after a restart, and replies LOADING',
-  needs: ['redis'],
+  needs: ['redis', 'disk'],
   effects: ['service-error'],
   core: false,
   ...parameters({ nodes: callers(), micros: amount(100_000, 10_000_000) }, LASTING_EPISODE),

@@ -5,7 +5,6 @@
 import fs from 'node:fs';
 import type { Call, Callable } from '../../src/core/ambient.js';
 import { NOT_PROVIDED, running, unguarded } from '../../src/sim/guard/gate.js';
-import { notePrivateValues } from '../../src/node/ignored-files.js';
 import { noteGivenPath } from '../../src/node/real-inputs.js';
 
 const READ = /^fs(\/promises)?\.(readFile|readdir|readlink|realpath|stat|lstat|access|exists(?=Sync))(Sync)?$/;
@@ -15,14 +14,13 @@ function readReal(api: string, { ambient, args }: Call): unknown {
   const [, promises, name, sync] = READ.exec(api) ?? [];
   if (name === undefined || typeof args[0] === 'number') return NOT_PROVIDED;
   const hasCallback = promises === undefined && sync === undefined;
-  const path = unguarded(() => noteGivenPath(args[0]));
+  unguarded(() => noteGivenPath(args[0]));
   let value: unknown;
   try {
     value = unguarded(() => (Reflect.get(fs, `${name}Sync`) as Callable)(...(hasCallback ? args.slice(0, -1) : args)));
   } catch {
     return NOT_PROVIDED;
   }
-  if (name === 'readFile' && path !== undefined) unguarded(() => notePrivateValues(path));
   if (!hasCallback) return sync === undefined ? Promise.resolve(value) : value;
   ambient.after(0, () => (args.at(-1) as Callable)(null, value));
   return undefined;

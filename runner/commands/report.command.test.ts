@@ -45,12 +45,12 @@ test('a report of a killed storm is undecided, and that of a storm whose budget 
   };
   for (const index of [1, 2]) kelpie(`storm --seeds 40 --workers 1 --shard ${index}/2 --out s${index}`);
   for (const shard of ['s1', 's2']) cut(shard, { stopped: 'budget', seeds: 2 });
-  expect([kelpie('report s1').code, kelpie('report s1 s2').code]).toEqual([0, 0]);
+  expect([kelpie('report s1').code, kelpie('report s1 s2').code]).toEqual([3, 0]);
   // It was resumed after its first run, and then killed.
   cut('s2', { seeds: 1 });
   expect([kelpie('report s2').code, kelpie('report s1 s2').code]).toEqual([3, 3]);
   project.shell('rm s1/report.json');
   const { code, output } = kelpie('report s1');
   expect(code).toBe(3);
-  expect(output).toMatch(/^2 of 2 runs passed, but the storm is incomplete\n.*18 runs have no result.*--resume/s);
+  expect(output).toMatch(/^2 of 2 runs passed, but the storm is incomplete\n.*18 runs not done.*--resume/s);
 });

@@ -12,8 +12,8 @@ const HEAD_BYTES = 1 << 20;
 const MARKS: Readonly<Record<string, RegExp>> = {
   'case, storm or shard': /^\{\s*"format":\s*"kelpie-dst-/,
   'report of a storm':
-    /^\{\s*(?:"origin": \{[^}]*\},\s*)?"scenarios": \[(?:\],\s*"(?:chosenBySeed|profile)"|\s*\{\s*"id": .*\s*"seeds": \d+,\s*"failed")/,
-  'report of races': /^\{\s*"file": .*\s*"seed": .*\s*"verdict": /,
+    /^\{\s*(?:"origin":\s*\{[^}]*\},\s*)?"scenarios":\s*\[(?:\],\s*"(?:chosenBySeed|profile)"|\s*\{\s*"id":\s*"[^"]*",\s*"seeds":\s*\d+,\s*"failed")/,
+  'report of races': /^\{\s*"file":\s*"[^"]*",\s*"seed":[^,]*,\s*"verdict":/,
   results: /^\{"results":\[(?:\],"visits"|\{"position")/,
   inputs: /^\{"(?:file|variable) /,
   junit: /^<\?xml.*\s*<testsuites>\s*<testsuite name="kelpie-dst (?:storm|races)"/,

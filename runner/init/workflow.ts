@@ -200,8 +200,8 @@ ${commands.map(run).join('')}      - uses: actions/cache/save@v6
         with:
           path: ${paths}
           key: ${yamlOf(`${key}\${{ github.sha }}`)}
+      # A job that runs out of time is cancelled.
       - uses: actions/upload-artifact@v7
-        # A job that runs out of time is cancelled.
         if: failure() || cancelled()
         with:
           name: ${id}

@@ -21,12 +21,10 @@ export function noteInput(path: string): void {
   paths.add(path);
 }
 
-/** For the first argument of a function of `fs`, outside the guard. Returns its absolute path, if it has one. */
-export function noteGivenPath(given: unknown): string | undefined {
-  const isUrl = given instanceof URL && given.protocol === 'file:';
-  const path = typeof given === 'string' ? resolve(given) : isUrl ? fileURLToPath(given) : undefined;
-  if (path !== undefined) noteInput(path);
-  return path;
+/** For the first argument of a function of `fs`, outside the guard. */
+export function noteGivenPath(given: unknown): void {
+  if (typeof given === 'string') noteInput(resolve(given));
+  else if (given instanceof URL && given.protocol === 'file:') noteInput(fileURLToPath(given));
 }
 
 export function noteAbsentInput(path: string): void {
