@@ -48,7 +48,7 @@ export function noteEnvironment(): void {
   hasNotedVariables = true;
   const directories = new Set([process.cwd(), projectFolder(process.cwd())]);
   for (const path of [...directories].flatMap(envFilesIn)) noteEnvFile(path);
-  readPrivateValuesBy((file) => readable(() => privateValuesIn(resolve(projectFolder(process.cwd()), file))));
+  readPrivateValuesBy((file) => privateValuesIn(resolve(projectFolder(process.cwd()), file)));
   for (const directory of directories) exact(directory);
   findFilesBy((path) => existsIn([...directories], path));
 }

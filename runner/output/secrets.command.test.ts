@@ -9,6 +9,17 @@ import { UserProject } from '../fixtures/user-project.js';
 const project = new UserProject({
   '.env': 'DATABASE_URL=postgres://app:madeUpInFile@db/shop',
   'app.js': `process.loadEnvFile(); console.log(process.env.MAIL_KEY, new URL(process.env.DATABASE_URL).password);`,
+  '.gitignore': 'local*',
+  'local-read.json': '{ "hook": "https://chat.example/services/madeUpInIgnoredUrl" }',
+  'local-imported.json': '{ "phrase": "madeUp and imported phrase" }',
+  'ignored.sim.js': `import { readFileSync } from 'node:fs';
+    import { simulation } from 'kelpie-dst';
+    import settings from './local-imported.json';
+    const { hook } = JSON.parse(readFileSync('local-read.json', 'utf8'));
+    export default simulation('ignored', { faults: 'none' }, (sim) => sim.assert(false, settings.phrase + ' ' + hook));`,
+  'ignored.test.js': `import { simTest } from 'kelpie-dst/vitest';
+    import settings from './local-imported.json';
+    simTest('ignored', (sim) => sim.assert(false, 'lost with ' + settings.phrase));`,
   'shop.sim.js': `import { simulation } from 'kelpie-dst';
     export default simulation('shop', { faults: 'none' }, async (sim) => {
       const app = sim.host('app', './app.js', { env: { MAIL_KEY: 'madeUpInOption' } });
@@ -30,12 +41,20 @@ function leaksIn(directory: string, output: string): readonly string[] {
 }
 
 test('a storm, a trace and logs show no secret, and the saved case replays', { tags: 'full' }, () => {
-  const storm = shell('npx kelpie-dst storm --seeds 1 --workers 1 --out found');
-  const run = shell('npx kelpie-dst run --seed 0 --json --logs --trace found/trace.jsonl');
+  const storm = shell('npx kelpie-dst storm --scenario ./shop.sim.js --seeds 1 --workers 1 --out found');
+  const run = shell('npx kelpie-dst run --scenario ./shop.sim.js --seed 0 --json --logs --trace found/trace.jsonl');
   for (const text of [storm, run]) expect(text).toContain(MESSAGE);
   expect(project.read('found/trace.jsonl')).toMatch(/lost with \*{3}\{#\w+\} \*{3}\{DATABASE_URL\} \*{3}\{SHOP_TOKEN\}/);
   expect(leaksIn('found', storm + run)).toEqual([]);
   expect(shell('npx kelpie-dst replay found/failures/01-assert-lost-with.json')).toMatch(/^reproduced/m);
+});
+
+test('a storm and a test show no long value of an ignored file', { tags: 'full' }, () => {
+  const storm = shell('npx kelpie-dst storm --scenario ./ignored.sim.js --seeds 1 --workers 1 --no-shrink --out ignored');
+  const tested = shell('npx vitest run ignored.test.js');
+  expect(storm).toContain('*** https://chat.example/services/***');
+  expect(tested).toContain('lost with ***');
+  expect(leaksIn('ignored', storm + tested)).toEqual([]);
 });
 
 test('a failing test shows no secret', () => {

@@ -3,7 +3,9 @@
  * except that of a package, which Node loads once for the thread. Each run begins with the modules and mocks with which its test began, and
  * stands still at every import, so it does not depend on what Vitest has cached. `import-waits.ts` then lets simulated time pass.
  */
+import { isAbsolute } from 'node:path';
 import type { Callable } from '../../src/core/ambient.js';
+import { notePrivateValues } from '../../src/node/ignored-files.js';
 import { listenForClockReads } from '../../src/sim/guard/clock-reads.js';
 import { asObject, framesBelow, globalObject, loading, memberOf, running } from '../../src/sim/guard/gate.js';
 import { ImportWaits } from './import-waits.js';
@@ -223,6 +225,7 @@ export async function withImports<T>(run: () => Promise<T>, test?: object): Prom
     listenForClockReads(undefined);
     waits.end();
     waits = undefined;
+    for (const { file } of nodesOf(mocker)) if (file !== undefined && isAbsolute(file)) notePrivateValues(file);
     modules.dropUnfinished();
     if (test !== undefined) latest = { modules, test, hasReadClock: reads.hasHappened };
     else {

@@ -37,6 +37,8 @@ test.each([
   expect(privateValuesIn(join(root, name))).toEqual(expected);
 });
 
+test.each(['/', '/no/such/file', '/tmp'])('%s has none', (path) => expect(privateValuesIn(path)).toEqual([]));
+
 test('a case refers to a value by its file, and gets it back from there', () => {
   const value = 'inACase7f3b9d21c4e8';
   const run = { workload: {}, faults: [{ params: { step: `POST /bot${value}/send` } }] };

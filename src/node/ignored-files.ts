@@ -1,5 +1,5 @@
 /** Files that Git ignores are private, so their long values must reach no report. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, dirname, extname, join, relative, sep } from 'node:path';
 import ignore, { type Ignore } from 'ignore';
@@ -19,7 +19,7 @@ const COMMENT = /^\s*(?:#|;|\/\/ ).*|\s#\s.*/;
 const VALUES_PER_FILE_MAX = 5_000;
 
 const posix = (from: string, path: string): string => relative(from, path).replaceAll(sep, '/');
-const textOf = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '');
+const textOf = (path: string): string => contentOf(path)?.toString() ?? '';
 const isRepository = (directory: string): boolean => existsSync(join(directory, '.git'));
 
 interface Rules {
@@ -79,10 +79,19 @@ function settingsIn(path: string, text: string): readonly string[] | undefined {
   return lines.length === 1 ? lines : undefined;
 }
 
+/** Undefined for what no run can have read either. A pipe would block. */
+function contentOf(path: string): Buffer | undefined {
+  try {
+    return statSync(path).isFile() ? readFileSync(path) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 /** Empty unless Git ignores the file. @param path an absolute one */
 export function privateValuesIn(path: string, content?: Buffer): readonly string[] {
   if (NOT_PRIVATE.test(path.replaceAll(sep, '/')) || !isIgnored(path)) return [];
-  const bytes = content ?? (existsSync(path) ? readFileSync(path) : undefined);
+  const bytes = content ?? contentOf(path);
   if (bytes === undefined || bytes.includes(0)) return [];
   const text = new TextDecoder().decode(bytes);
   const random = (CODE.test(extname(path)) ? quotedIn(text) : [text]).flatMap(randomWordsIn);

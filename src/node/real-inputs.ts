@@ -1,6 +1,7 @@
 /** The real files and environment variables that the runs of this thread have depended on, for `--resume`. */
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { notePrivateValues } from './ignored-files.js';
 
 /** Programs may look for any number of files that do not exist. */
 const ABSENT_MAX = 10_000;
@@ -23,8 +24,10 @@ export function noteInput(path: string): void {
 
 /** For the first argument of a function of `fs`, outside the guard. */
 export function noteGivenPath(given: unknown): void {
-  if (typeof given === 'string') noteInput(resolve(given));
-  else if (given instanceof URL && given.protocol === 'file:') noteInput(fileURLToPath(given));
+  const path = given instanceof URL && given.protocol === 'file:' ? fileURLToPath(given) : given;
+  if (typeof path !== 'string') return;
+  noteInput(resolve(path));
+  notePrivateValues(resolve(path));
 }
 
 export function noteAbsentInput(path: string): void {
