@@ -182,6 +182,9 @@ export interface StormReport {
   readonly seedsPerSecond: number;
 }
 
+/** Of a stored pass. */
+export const AWAITS_TLC: Caveat = { id: 'awaits-tlc', text: 'The storm ended before TLC judged the run. --resume runs it again.' };
+
 /** Failed runs that fail the storm. */
 export const newFailuresOf = ({ failed, accepted }: StormReport): number => failed - (accepted?.runs ?? 0);
 
@@ -226,6 +229,8 @@ export function whyUndecided(storm: StormReport): string | undefined {
   // Stored results may have this caveat.
   if (storm.caveats?.some(({ id }) => id === 'postgres/serialized-transactions') === true)
     return 'Transactions of postgres() could not overlap, so their races were not tested.';
+  if (storm.caveats?.some(({ id }) => id === AWAITS_TLC.id) === true)
+    return 'The storm did not finish: TLC has not judged all of its runs.';
   if (storm.undecided !== undefined) return `TLC gave no verdict on ${counted(storm.undecided, 'run')}.`;
   const hasNoSample = storm.tlc?.followed !== undefined && storm.tlc.runs.length === 0;
   const unconfirmed = storm.tlc === undefined || hasNoSample ? undefined : whyUnconfirmed(specsOf(storm.tlc));

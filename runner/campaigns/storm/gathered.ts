@@ -46,12 +46,12 @@ export class Gathered {
     if (newResults.length + newVisits.length > 0) this.#store?.append(newResults, newVisits);
   }
 
-  /** Only stores it, for the case that the storm is killed before its final result. */
-  keepUnconfirmed(failure: SeedResult): void {
+  /** Only stores them, in case the storm is killed before they are final. */
+  keepUnconfirmed(results: readonly SeedResult[]): void {
     try {
-      this.#store?.appendUnconfirmed(failure);
+      this.#store?.appendUnconfirmed(results);
     } catch (error) {
-      // The final result meets the full disk too, and is counted first.
+      // The final results meet the full disk too, and are counted first.
       if (!(error instanceof UsageError)) throw error;
     }
   }

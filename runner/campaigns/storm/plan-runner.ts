@@ -229,7 +229,10 @@ class PlanRunner {
   }
 
   async #deliver(batch: Batch, runs: readonly FinishedRun[]): Promise<void> {
-    const finals = await Promise.all(runs.map(({ result, steps }) => this.#final(this.#withCase(result, batch), steps)));
+    const own = runs.map(({ result, steps }) => ({ result: this.#withCase(result, batch), steps }));
+    const held = own.filter(({ result, steps }) => steps !== undefined || (result.verdict !== 'pass' && this.#isRepeated(result)));
+    if (held.length > 0) this.#options.onUnconfirmed?.(held.map(({ result }) => result));
+    const finals = await Promise.all(own.map(({ result, steps }) => this.#final(result, steps)));
     const results = finals.filter((result) => result !== undefined);
     const { failFast = false, isNew = () => true, signal } = this.#options;
     if (failFast && results.some((result) => result.verdict !== 'pass' && isNew(result))) this.#stopped ??= 'fail-fast';
@@ -240,9 +243,8 @@ class PlanRunner {
 
   /** Undefined for a pass that lacks a check which the user has asked for, because the storm was aborted. */
   async #final(result: SeedResult, steps: FinishedRun['steps']): Promise<SeedResult | undefined> {
-    const { signal, checkedOneIn, onUnconfirmed } = this.#options;
+    const { signal, checkedOneIn } = this.#options;
     const isFailure = result.verdict !== 'pass';
-    if (isFailure && (steps !== undefined || this.#isRepeated(result))) onUnconfirmed?.(result);
     const unlessAborted = (check: Promise<SeedResult>, isOptional: boolean): Promise<SeedResult | undefined> =>
       check.catch((error: unknown) => {
         if (signal?.aborted !== true) throw error;

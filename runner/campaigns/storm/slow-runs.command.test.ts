@@ -60,3 +60,14 @@ test('a logged command needs only another verb', { timeout: 120_000 }, () => {
   expect([shrunk.code, shrunk.output]).toEqual([1, expect.not.stringContaining('not the logged run')]);
   expect(JSON.parse(project.read('small.json')).case.profile).toBe('all');
 });
+
+test('results that wait for TLC outlast a kill, but pass only when they have run again', { timeout: 120_000 }, () => {
+  const storm = 'kelpie-dst storm --scenario ./slow.sim.js --seeds 2 --workers 1 --out waiting';
+  project.shell(`${storm} && rm waiting/report.json`);
+  const lines = project.read('waiting/results.jsonl').trim().split('\n');
+  const unconfirmed = lines.flatMap((line) => JSON.parse(line).results);
+  project.write({ 'waiting/results.jsonl': `${JSON.stringify({ results: [], visits: [], unconfirmed })}\n` });
+  const { code, output } = project.shell('kelpie-dst report waiting');
+  expect([code, output]).toEqual([3, expect.stringMatching(/^2 of 2 runs passed, but.*TLC has not judged/s)]);
+  expect(project.shell(`${storm} --resume && kelpie-dst report waiting`).code).toBe(0);
+});

@@ -1,6 +1,6 @@
 /**
  * The folder of a storm: its plan, one line of JSON for the results that arrive together, and the reports at the end. A storm that is killed
- * loses only passes that are not yet final, and can be resumed.
+ * loses only its latest passes, and can be resumed.
  */
 import { closeSync, createReadStream, fstatSync, ftruncateSync, openSync, writeSync } from 'node:fs';
 import { mkdir, readFile, stat, truncate } from 'node:fs/promises';
@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { z } from 'zod';
 import { storedData } from '../../../reports/credentials.js';
+import { AWAITS_TLC } from '../../../reports/storm-report.js';
 import { VISITS_SCHEMA, type Visits } from '../../spec-checking/conformance/visits.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { remedyOf, unwritten, writeWhole } from '../../files/write-whole.js';
@@ -41,7 +42,7 @@ export const BATCH_SCHEMA = z.strictObject({
   results: z.array(SEED_RESULT_SCHEMA),
   visits: z.array(VISITS_SCHEMA),
   examination: EXAMINATION_SCHEMA.optional(),
-  /** Failures that waited for TLC or a determinism check. They count unless a later line has their final result. */
+  /** Results that waited for TLC or a determinism check. They count unless a later line has their final result. */
   unconfirmed: z.array(SEED_RESULT_SCHEMA).optional(),
 });
 
@@ -110,7 +111,9 @@ export class Store {
     store.caveat =
       (store.#inputs === undefined ? changeOf(folder, stored, digests) : changeOfInputs(folder, store.#inputs, upgrade !== undefined)) ??
       upgrade;
-    const whole = await readBatches(folder, plan, onBatch);
+    const { whole, unconfirmed } = await readBatches(folder, plan, onBatch);
+    // The passes run again, since TLC needs their steps.
+    onBatch({ results: unconfirmed.filter(({ verdict }) => verdict !== 'pass'), visits: [] });
     const results = store.path(RESULTS);
     try {
       // A storm that was killed may have left half a line.
@@ -132,7 +135,9 @@ export class Store {
 
   /** Reads a storm without changing it. Throws UsageError when there is none, or it is damaged. */
   static async read(folder: string, onBatch: (batch: StoredBatch) => void): Promise<void> {
-    await readBatches(folder, (await Store.headerIn(folder)).plan, onBatch);
+    const { unconfirmed } = await readBatches(folder, (await Store.headerIn(folder)).plan, onBatch);
+    const marked = unconfirmed.map((one) => (one.verdict === 'pass' ? { ...one, caveats: [...(one.caveats ?? []), AWAITS_TLC] } : one));
+    onBatch({ results: marked, visits: [] });
   }
 
   path(name: string): string {
@@ -145,8 +150,8 @@ export class Store {
   }
 
   /** Like `append`. */
-  appendUnconfirmed(failure: SeedResult): void {
-    this.#appendLine({ results: [], visits: [], unconfirmed: storedData([failure]) });
+  appendUnconfirmed(results: readonly SeedResult[]): void {
+    this.#appendLine({ results: [], visits: [], unconfirmed: storedData(results) });
   }
 
   #appendLine(batch: object): void {
@@ -217,8 +222,14 @@ async function readHeader(folder: string): Promise<z.infer<typeof HEADER>> {
   return parsed.data;
 }
 
-/** Resolves to the number of bytes in complete lines. A storm that was killed may have left half a line. */
-async function readBatches(folder: string, plan: Plan, onBatch: (batch: StoredBatch) => void): Promise<number> {
+interface Rest {
+  /** The number of bytes in complete lines. A storm that was killed may have left half a line. */
+  readonly whole: number;
+  /** The results that have never become final. */
+  readonly unconfirmed: StoredBatch['results'];
+}
+
+async function readBatches(folder: string, plan: Plan, onBatch: (batch: StoredBatch) => void): Promise<Rest> {
   const path = join(folder, RESULTS);
   const { size } = await stat(path).catch((error: Error) => {
     throw new UsageError(`the results in '${path}' cannot be read: ${error.message}; begin a new storm in another directory`);
@@ -236,13 +247,12 @@ async function readBatches(folder: string, plan: Plan, onBatch: (batch: StoredBa
       throw new UsageError(`line ${number} of '${path}' has a run of another storm; delete it, and --resume runs what is missing`);
     }
     const batch = line.includes(MASK) ? restored(parsed.data) : parsed.data;
-    for (const failure of batch.unconfirmed ?? []) unconfirmed.set(failure.position, failure);
+    for (const result of batch.unconfirmed ?? []) unconfirmed.set(result.position, result);
     for (const { position } of batch.results) unconfirmed.delete(position);
     if (batch.unconfirmed === undefined) onBatch(batch);
     whole = end;
   }
-  if (unconfirmed.size > 0) onBatch({ results: [...unconfirmed.values()], visits: [] });
-  return whole;
+  return { whole, unconfirmed: [...unconfirmed.values()] };
 }
 
 /** Undefined, which matches no schema, for text that is not JSON. */

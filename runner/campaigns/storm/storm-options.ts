@@ -22,8 +22,8 @@ export interface StormOptions extends WatchedPoolOptions {
   readonly onWaiting?: (runs: number) => void;
   /** Takes the position of each run that the signal has cut off, if a seed repeats it. */
   readonly onCutOff?: (position: number) => void;
-  /** Takes a failure that waits for TLC or its determinism check. `onResults` gets its final form. */
-  readonly onUnconfirmed?: (failure: SeedResult) => void;
+  /** Takes the results that wait for TLC, and failures that wait for their determinism check. `onResults` gets their final form. */
+  readonly onUnconfirmed?: (results: readonly SeedResult[]) => void;
   /** Begins no more runs after the first failure. */
   readonly failFast?: boolean;
   /** The failures that count for `failFast`. All when absent. */

@@ -85,11 +85,11 @@ function optionsOf(storm: Begun, pool: WatchedPool, coverage: StormCoverage | un
     ...(plan.guided === undefined ? {} : { source: new GuidedBatches(plan, catalogue, done, batchSize(failFast)) }),
     msLeft: () => budget.msForSeeds(gathered.tally.failed > 0),
     ...(coverage === undefined ? {} : { onCodeCounts: (counts) => coverage.add(counts) }),
-    onUnconfirmed(failure) {
+    onUnconfirmed(results) {
       // The command of a guided run needs its saved case.
-      if (failure.case !== undefined) return;
-      logNew([failure]);
-      gathered.keepUnconfirmed(failure);
+      const ofSeeds = results.filter((result) => result.case === undefined);
+      logNew(ofSeeds);
+      if (ofSeeds.length > 0) gathered.keepUnconfirmed(ofSeeds);
     },
     onResults(batch, visits) {
       logNew(batch);
