@@ -106,7 +106,12 @@ export class Run implements Caller {
     const found = stateOf(before, version);
     const state = entry.is === 'onActivate' && typeOf(actor) === 'checked' ? afterSchema(found) : found;
     const seen = this.#steps.map(({ body }) => body.seen);
-    const kind = { hasResult: entry.is === 'call', storesOnlyChanges: entry.is === 'onDeactivate', mayMeetDamage: this.mayMeetDamage, dueReminders: this.dueReminders };
+    const kind = {
+      hasResult: entry.is === 'call',
+      storesOnlyChanges: entry.is === 'onDeactivate',
+      mayMeetDamage: this.mayMeetDamage,
+      dueReminders: this.dueReminders,
+    };
     const failures = entry.is === 'onReminder' ? (this.#reminder(entry)?.failures ?? 0) : 0;
     const expectation = execute(before, { actor, run, version, steps: this.program, state, seen, isStrict, repeats, failures, ...kind });
     const at = this.#steps.findIndex(({ body }, index) => body.seen !== expectation.seen[index]);

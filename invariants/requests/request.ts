@@ -55,7 +55,15 @@ const block = (label: string, text: string | null): NonNullable<Profile['blocks'
 /** No two are equal. One without a name cannot create an agent. A wrong one has something right before its mistake. */
 export const PROFILES: Readonly<Record<string, readonly [profile: Profile, refusal?: string]>> = {
   plain: [{ name: 'Plain' }],
-  served: [{ name: 'Served', system: 'Use your tools.', tools: SERVED, agents: ['absent'], blocks: [block('persona', 'careful'), block('human', 'Zoë')] }],
+  served: [
+    {
+      name: 'Served',
+      system: 'Use your tools.',
+      tools: SERVED,
+      agents: ['absent'],
+      blocks: [block('persona', 'careful'), block('human', 'Zoë')],
+    },
+  ],
   sandboxed: [{ name: 'Sandboxed', tools: [...SERVED, ...PROGRAMS] }],
   'fewer-tools': [{ name: 'Few', system: '', tools: [ADD], agents: ['other'] }],
   'other-blocks': [{ name: '名', blocks: [block('plan', 'line 1\nline 2'), block('persona', ''), block('plan', 'later')] }],

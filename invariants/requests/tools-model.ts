@@ -53,7 +53,8 @@ export const BUILT_IN: Readonly<Record<string, (agent: Agent, args: Fields) => U
   http_delete: http('delete'),
   pause_heartbeats: (_, { seconds }) => (isBetween(seconds, 1, PAUSE_SECONDS_MAX) ? { result: 'the pause is over', waits: true } : REFUSED),
   // Generated messages only make an agent ask itself, or one that does not exist.
-  ask_agent: ({ agents }, { agent, text }) => (isName(agent) && agents.includes(agent) && typeof text === 'string' ? { result: AN_ERROR, waits: true } : REFUSED),
+  ask_agent: ({ agents }, { agent, text }) =>
+    isName(agent) && agents.includes(agent) && typeof text === 'string' ? { result: AN_ERROR, waits: true } : REFUSED,
 };
 
 function ownUse(agent: Agent, { name, repeatable = false, parameters, program }: Tool, args: Fields): Use {

@@ -46,7 +46,8 @@ type Dispatcher = NonNullable<RequestInit['dispatcher']>;
 
 /** The dispatcher of `fetch`, which may be a proxy that the program has set. The newest version of its interface comes first. */
 const globalDispatcher = (): Dispatcher =>
-  (Reflect.get(globalThis, Symbol.for('undici.globalDispatcher.2')) ?? Reflect.get(globalThis, Symbol.for('undici.globalDispatcher.1'))) as Dispatcher;
+  (Reflect.get(globalThis, Symbol.for('undici.globalDispatcher.2')) ??
+    Reflect.get(globalThis, Symbol.for('undici.globalDispatcher.1'))) as Dispatcher;
 
 /** By itself, `fetch` gives up after five minutes without data. Each call has a time limit of its own. */
 const WITHOUT_TIMEOUTS = {
@@ -111,7 +112,8 @@ export class HttpServices implements Services {
       throw failure(request, error, 'reset');
     }
     const body = await readBody(request, response, stop);
-    if (isCutJson(response, body)) throw new ServiceError('truncated', `${nameOf(request)}: the connection closed in the middle of the response`);
+    if (isCutJson(response, body))
+      throw new ServiceError('truncated', `${nameOf(request)}: the connection closed in the middle of the response`);
     return { status: response.status, headers: Object.fromEntries(response.headers), body };
   }
 }

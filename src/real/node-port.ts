@@ -14,7 +14,8 @@ interface Protection {
 export const isPortOpen = ({ tls, secretFile, secretFromEnvironment, allowsUnauthenticated }: Protection): boolean =>
   (tls ?? secretFile ?? secretFromEnvironment) === undefined && allowsUnauthenticated !== true;
 
-export const PORT_REMEDY = 'set secretFile, secretFromEnvironment or tls on all nodes. If you trust all that can connect, set allowsUnauthenticated to true';
+export const PORT_REMEDY =
+  'set secretFile, secretFromEnvironment or tls on all nodes. If you trust all that can connect, set allowsUnauthenticated to true';
 
 /** Why a node must not listen at `host`; undefined when it may. */
 export function openPortProblem(host: string, protection: Protection): string | undefined {

@@ -10,6 +10,7 @@ const OF_OTHERS = 0o077;
 export function makePrivate(directory: string, names: readonly string[]): void {
   for (const path of names.map((name) => join(directory, name))) {
     const found = statSync(path, { throwIfNoEntry: false });
-    if (found !== undefined && found.uid === process.geteuid?.() && (found.mode & OF_OTHERS) !== 0) chmodSync(path, found.mode & ~OF_OTHERS);
+    if (found !== undefined && found.uid === process.geteuid?.() && (found.mode & OF_OTHERS) !== 0)
+      chmodSync(path, found.mode & ~OF_OTHERS);
   }
 }

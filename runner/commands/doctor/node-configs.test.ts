@@ -22,7 +22,9 @@ test('doctor warns of a node that listens beyond loopback with neither a secret 
   for (const [name, value] of Object.entries(files)) await writeFile(join(directory, `${name}.json`), JSON.stringify(value));
   await writeFile(join(directory, 'broken.json'), '{');
   const warnings = await nodeConfigWarnings(directory);
-  expect(warnings).toEqual([expect.stringMatching(/^open\.json: the node would listen at 0\.0\.0\.0 without authentication.*set secretFile/)]);
+  expect(warnings).toEqual([
+    expect.stringMatching(/^open\.json: the node would listen at 0\.0\.0\.0 without authentication.*set secretFile/),
+  ]);
   const finding = { id: 'node', found: true, version: '24', required: true, purpose: 'everything', remedy: '', problem: '' };
   expect(doctorText([finding], false, warnings)).toMatch(/^Warning: open\.json: /m);
 });

@@ -192,7 +192,20 @@ class ProgramGenerator implements WorkflowParts {
     const around = (bytes: number): Value => ({ $long: bytes - 2 + random.int(2), of: `${this.#mark} ` });
     return this.oneOf<Value>([
       [24, undefined, () => this.#smallValue()],
-      [3, 'invalid', () => random.pick<Value>([{ $js: 'undefined' }, { $js: 'toJSON' }, { $js: 'date' }, { $js: 'date' }, { $js: 'map' }, { $js: 'nan' }, false])],
+      [
+        3,
+        'invalid',
+        () =>
+          random.pick<Value>([
+            { $js: 'undefined' },
+            { $js: 'toJSON' },
+            { $js: 'date' },
+            { $js: 'date' },
+            { $js: 'map' },
+            { $js: 'nan' },
+            false,
+          ]),
+      ],
       [12, 'large', () => random.pick([around(CHUNK_BYTES / 2), around(CHUNK_BYTES), { $long: CHUNK_BYTES, of: `é${this.#mark}` }])],
       [1, 'limits', () => random.pick([around(MESSAGE_BYTES_MAX), { $long: MESSAGE_BYTES_MAX / 2, of: 'é' }])],
     ]);

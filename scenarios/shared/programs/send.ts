@@ -34,7 +34,10 @@ export interface Sender {
 }
 
 /** Resolves with the result, or rejects with the call's error. With `scribbles`, it changes its argument and the result that it got. */
-export async function sendCall({ api, tracer, send, by, name: own }: Sender, given: Call & { readonly scribbles?: true }): Promise<unknown> {
+export async function sendCall(
+  { api, tracer, send, by, name: own }: Sender,
+  given: Call & { readonly scribbles?: true },
+): Promise<unknown> {
   const { actor, operation, steps, argument, typed, deadlineMicros, requestId, scribbles } = given;
   const options = { ...(deadlineMicros === undefined ? {} : { deadlineMicros }), ...(requestId === undefined ? {} : { requestId }) };
   const call: Call = { actor, operation, steps, argument, ...(typed === undefined ? {} : { typed }), ...options };

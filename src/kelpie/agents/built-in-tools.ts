@@ -77,10 +77,17 @@ export function checkOwnTools(tools: readonly ModelTool[]): void {
 }
 
 /** The tools that can run without the `lacking` services. Built-in ones have only their names, since the driver knows the rest. */
-export function offeredTools({ tools: own, agents }: Pick<AgentProfile, 'tools' | 'agents'>, lacking: readonly Json[]): readonly ModelTool[] {
+export function offeredTools(
+  { tools: own, agents }: Pick<AgentProfile, 'tools' | 'agents'>,
+  lacking: readonly Json[],
+): readonly ModelTool[] {
   const usable = own.filter(({ name, program }) => !BY_NAME.has(name) && !lacking.includes(program === undefined ? 'tools' : 'sandbox'));
   const builtIn = BUILT_IN_TOOLS.filter((tool) => tool.name !== 'ask_agent' && !(HTTP_TOOLS.includes(tool) && lacking.includes('http')));
-  return [...usable.map(({ repeatable: _repeatable, program: _program, ...shown }) => shown), ...builtIn.map(({ name }) => ({ name })), ...(agents === undefined ? [] : [askTool(agents)])];
+  return [
+    ...usable.map(({ repeatable: _repeatable, program: _program, ...shown }) => shown),
+    ...builtIn.map(({ name }) => ({ name })),
+    ...(agents === undefined ? [] : [askTool(agents)]),
+  ];
 }
 
 /** The tool with its description and schema. */

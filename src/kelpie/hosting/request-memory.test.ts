@@ -4,7 +4,9 @@ import { defaultActorBytes, defaultWaitingBytes } from './request-memory.js';
 
 test('actors and requests share the heap of the last flag, whatever soft limit a container has', () => {
   onTestFinished(() => void vi.restoreAllMocks().unstubAllEnvs());
-  vi.stubEnv('NODE_OPTIONS', '--max-old-space-size=512 --max_old_space_size=64').spyOn(process, 'constrainedMemory').mockReturnValue(2 ** 24);
+  vi.stubEnv('NODE_OPTIONS', '--max-old-space-size=512 --max_old_space_size=64')
+    .spyOn(process, 'constrainedMemory')
+    .mockReturnValue(2 ** 24);
   expect([defaultActorBytes(), defaultWaitingBytes()]).toEqual([2 ** 25, 2 ** 23]);
 });
 

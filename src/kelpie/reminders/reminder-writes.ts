@@ -99,7 +99,10 @@ async function withDeletion(transaction: Transaction, held: HeldClaim, changes: 
     const before = stored.get(name);
     const deferred = why === 'defer' && after ? nextOf(after) : undefined;
     const wasServed = why === 'end' || why === 'repeat' || why === 'follow';
-    all.set(name, deferred === undefined ? { why: wasServed ? 'end' : 'cancel', before, after: null } : { why: 'set', before, after: deferred });
+    all.set(
+      name,
+      deferred === undefined ? { why: wasServed ? 'end' : 'cancel', before, after: null } : { why: 'set', before, after: deferred },
+    );
   }
   return all;
 }

@@ -73,7 +73,14 @@ export class TaskCalls {
     if (!this.#isStrict) return (this.#rule = new WatchedCalls(this.journal, this.#report, outcomeKeptMicros));
     this.#repeatedInputs = this.#rule?.inputs?.toRepeat ?? this.#repeatedInputs;
     const inputs = new RunInputs(this.journal, this.#repeatedInputs);
-    const options = { report: this.#report, outcomeKeptMicros, clock: platform.clock, inputs, lookUp: () => this.#lookUpOnce(), withoutCredentials: parts.withoutCredentials };
+    const options = {
+      report: this.#report,
+      outcomeKeptMicros,
+      clock: platform.clock,
+      inputs,
+      lookUp: () => this.#lookUpOnce(),
+      withoutCredentials: parts.withoutCredentials,
+    };
     return (this.#rule = new StrictCalls(this.journal, options));
   }
 

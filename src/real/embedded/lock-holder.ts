@@ -20,7 +20,9 @@ export class LockNote {
   readonly #file: number | undefined;
 
   constructor(directory: string) {
-    this.#file = attempt(() => openSync(join(directory, NOTE_FILE), constants.O_WRONLY | constants.O_CREAT | constants.O_NONBLOCK, FILE_MODE));
+    this.#file = attempt(() =>
+      openSync(join(directory, NOTE_FILE), constants.O_WRONLY | constants.O_CREAT | constants.O_NONBLOCK, FILE_MODE),
+    );
   }
 
   write(): void {
