@@ -386,8 +386,8 @@ const SUBJECTS: Readonly<Record<string, Subject>> = {
   },
   actorModel: {
     observe: (options) => observeActors({ ...ACTORS, actors: [Capped], operations: { addUpToCap }, models: [actorModel(Capped, options)] }),
-    base: MODEL,
-    changes: { initial: () => 5, operations: { add: () => ({ state: 0, answer: 0 }) }, checkRejections: false },
+    base: { ...MODEL, checkRejections: false },
+    changes: { initial: () => 5, operations: { add: () => ({ state: 0, answer: 0 }) }, checkRejections: true },
   },
 };
 file('program.cjs', "console.log(process.env.MODE, process.argv[2], require('node:fs').existsSync('data.txt'));");

@@ -24,6 +24,8 @@ export default defineRaces({
 });`;
 
 const project = new UserProject({
+  // These services catch no error of Redis. See `withoutExits`.
+  'kelpie-dst.config.js': 'export default { failsOnCrash: false };',
   'service/desk.js': readFileSync(join(import.meta.dirname, 'fixtures', 'desk.js'), 'utf8'),
   'service/desk.races.js': DESK,
   'polls.js': `import http from 'node:http';
@@ -43,7 +45,9 @@ const project = new UserProject({
   'small.js': `import http from 'node:http';
     import fs from 'node:fs';
     let count = 0;
+    let ticket = 0;
     http.createServer(async (request, response) => {
+      if (request.url === '/ticket') return response.end(String(++ticket));
       if (request.url === '/fails') { console.log('no such thing'); return response.writeHead(500).end('sorry'); }
       if (request.url === '/secret' && request.headers.authorization !== 'ann') return response.writeHead(401).end();
       if (request.method === 'GET') return response.end(String(count));
@@ -63,6 +67,8 @@ function races(flags: string, env = '') {
 }
 const describing = (fields: string) => project.write({ 'small.races.js': `export default { app: './small.js', ${fields} };` });
 const COUNTS = "requests: { add: ['POST', '/'], count: ['GET', '/'] }";
+/** A search needs something to compare, even if the count is ignored. */
+const WITH_TICKET = COUNTS.replace('{', "{ ticket: ['POST', '/ticket'],");
 
 describe('a service with bugs', () => {
   let report: ReturnType<typeof races>;
@@ -228,8 +234,8 @@ test('a rate limit may count a killed or rejected request, but must keep its TTL
   const { findings, notCompared } = races('limited.races.js --triples 0');
   expect(findings.map(({ level, id }: Record<string, string>) => `${level} ${id}`)).toEqual([
     'error check-then-update/checks',
-    'error partial-write/late',
     'error key-that-never-expires/ttl',
+    'error partial-write/late',
   ]);
   expect(notCompared).toContain('redis a:limit (after a rejection or interruption)');
 });
@@ -346,20 +352,20 @@ describe('a small description', () => {
   });
 
   test('may ignore state, and have one instance', { tags: 'full' }, () => {
-    describing(`${COUNTS}, ignore: ['read count', 'response count'], instances: 1, settleMs: 100`);
+    describing(`${WITH_TICKET}, ignore: ['read count', 'response count'], instances: 1, settleMs: 100`);
     expect(races('small.races.js')).toMatchObject({ code: 0, findings: [], tried: { onTwoInstances: 0 } });
   });
 
   test('names the patterns and accepted ids that match nothing, even in a test that passes', { tags: 'full' }, () => {
-    describing(`${COUNTS}, ignore: ['read count', 'response count', 'read cuont'], instances: 1`);
+    describing(`${WITH_TICKET}, ignore: ['read count', 'response count', 'read cuont'], instances: 1`);
     project.write({
       'small.races.accepted.json': '{ "race/old": "fixed" }',
       'quiet.js': "import { checkRaces } from 'kelpie-dst'; await checkRaces('./small.races.js', { triples: 0, workers: 1 });",
     });
     const { output } = project.shell('node quiet.js; rm small.races.accepted.json');
     expect(output.trim().split('\n')).toEqual([
-      // All of its state is ignored.
-      expect.stringContaining('changes nothing that is compared'),
+      // Only the responses show the tickets, and the count is ignored.
+      ...['ticket', 'add'].map((name) => expect.stringMatching(`${name} .* changes nothing that is compared`)),
       expect.stringContaining("'read cuont' in 'ignore' matched nothing in any run; did you mean 'read count'?"),
       expect.stringContaining('accepts race/old, which was not found'),
     ]);
