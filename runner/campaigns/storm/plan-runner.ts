@@ -32,6 +32,9 @@ interface Played {
 /** A thread returns after this wall time, so that the storm can stop between its runs. */
 const ORDER_MS_MAX = 1_000;
 
+/** When the storm is aborted, the checks of the runs that have finished get so long. */
+const GRACE_MS = 15_000;
+
 const WORKER = new URL('storm-worker.js', import.meta.url);
 
 /**
@@ -54,6 +57,8 @@ class PlanRunner {
   readonly #pool: WatchedPool;
   readonly #source: BatchSource;
   readonly #determinismCheck: DeterminismCheck;
+  /** Takes over after an interruption, which also ends the process of the other one. */
+  readonly #lateCheck: DeterminismCheck;
   readonly #tlc: TlcQueue;
   readonly #reported = new VisitCounts();
   #stopped: Stopped | undefined;
@@ -67,7 +72,10 @@ class PlanRunner {
     this.#catalogueUrl = options.catalogueUrl;
     const { signal } = options;
     this.#determinismCheck = new DeterminismCheck({ catalogueUrl: this.#catalogueUrl, ...(signal === undefined ? {} : { signal }) });
-    this.#tlc = new TlcQueue(plan, options);
+    const ending = new AbortController();
+    signal?.addEventListener('abort', () => setTimeout(() => ending.abort(signal.reason), GRACE_MS).unref());
+    this.#lateCheck = new DeterminismCheck({ catalogueUrl: this.#catalogueUrl, signal: ending.signal });
+    this.#tlc = new TlcQueue(plan, options, ending.signal);
     this.#pool = options.pool ?? new WatchedPool(options);
     this.#source =
       options.source ?? new CountedBatches(runsOf(plan), batchSize(options.failFast === true), options.done ?? new Set<number>());
@@ -78,6 +86,7 @@ class PlanRunner {
       await Promise.all(Array.from({ length: this.#options.workers }, () => this.#work()));
     } finally {
       this.#determinismCheck.end();
+      this.#lateCheck.end();
       if (this.#options.pool === undefined) await this.#pool.end();
     }
     return this.#stopped;
@@ -278,13 +287,22 @@ class PlanRunner {
     return checkedOneIn !== undefined && isSampled(this.#plan, position, checkedOneIn) && traceHash !== '';
   }
 
+  /** An interrupted storm finishes its checks, so that it has the same results when it is resumed. */
   async #checked(result: SeedResult): Promise<SeedResult> {
     if (!this.#isRepeated(result)) return result;
+    const { signal } = this.#options;
+    return this.#checkedBy(this.#determinismCheck, result).catch((error: unknown) => {
+      if (signal?.aborted !== true || signal.reason instanceof OutOfTime) throw error;
+      return this.#checkedBy(this.#lateCheck, result);
+    });
+  }
+
+  async #checkedBy(check: DeterminismCheck, result: SeedResult): Promise<SeedResult> {
     const { catalogue } = this.#options;
     const run = result.case ?? caseAt(this.#plan, result.position, catalogue);
-    const outcome = await this.#determinismCheck.check(run, result);
+    const outcome = await check.check(run, result);
     // Otherwise both processes may have the same runs behind them, and so the same state that runs leave behind.
     const needsAnother = result.position === 0 && outcome.kind === 'equal';
-    return afterCheck(result, needsAnother ? await this.#determinismCheck.check(run, result) : outcome);
+    return afterCheck(result, needsAnother ? await check.check(run, result) : outcome);
   }
 }

@@ -22,8 +22,6 @@ const STEPS_MAX = 400_000;
 const WAIT_MS_MIN = 5_000;
 const WAIT_FACTOR = 6;
 const WAIT_MS_MAX = 120_000;
-/** When the storm is aborted, TLC gets so long for the runs that have finished. */
-const GRACE_MS = 15_000;
 /** Longer than the gap between two batches of a worker. */
 const IDLE_MS = 100;
 
@@ -40,12 +38,13 @@ export class TlcQueue {
   #judging: Promise<void> | undefined;
   #timer: NodeJS.Timeout | undefined;
   #shortestMs: number | undefined;
-  readonly #ending = new AbortController();
+  readonly #ending: AbortSignal;
 
-  constructor(plan: Plan, options: StormOptions) {
+  /** @param ending ends TLC, some time after the storm is aborted. */
+  constructor(plan: Plan, options: StormOptions, ending: AbortSignal) {
     this.#plan = plan;
     this.#options = options;
-    options.signal?.addEventListener('abort', () => setTimeout(() => this.#ending.abort(options.signal?.reason), GRACE_MS).unref());
+    this.#ending = ending;
   }
 
   /** The final result. Rejects with UsageError if TLC cannot judge the steps, and some time after the storm is aborted. */
@@ -108,10 +107,10 @@ export class TlcQueue {
     const mappings: readonly Mapping[] = catalogue.mappings ?? [];
     const begunMs = performance.now();
     const all = batch.map(({ steps }) => steps);
-    const judge = (): ReturnType<typeof judgeAll> => judgeAll(all, mappings, { explains: true, signal: this.#ending.signal });
+    const judge = (): ReturnType<typeof judgeAll> => judgeAll(all, mappings, { explains: true, signal: this.#ending });
     // Ctrl-C also reaches a TLC that is running.
     const judged = await judge().catch((error: unknown) => {
-      if (signal?.aborted !== true || this.#ending.signal.aborted) throw error;
+      if (signal?.aborted !== true || this.#ending.aborted) throw error;
       return judge();
     });
     this.#shortestMs = Math.min(this.#shortestMs ?? Number.POSITIVE_INFINITY, performance.now() - begunMs);
