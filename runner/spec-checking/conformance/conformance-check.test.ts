@@ -65,7 +65,6 @@ describe('a run', () => {
       {
         invariant: 'Lamp',
         statement: 'The spec Lamp allows every step of a run.',
-        promise: 'The spec Lamp allows every step of a run.',
         expected: 'one of Off, in the state with lit = TRUE',
         seen: 'on by lamp.on, in the instance a after on',
         atMicros: 10,

@@ -17,7 +17,6 @@ const event = (index: number): TraceEvent => ({
   at: 10 * index,
   node: 'n1',
   incarnation: 1,
-  life: 1,
   cause: index - 1,
   body: { type: 'wal.append' },
 });

@@ -87,8 +87,8 @@ describe('a request that is killed and retried', () => {
 
 test.each(['unstoredAfterCalls', 'leftToNextRequest'])('%s keeps the ids of lost work', (name) => {
   const planned = { trial: { ...serialOf(['take']), kind: 'kill' }, profiles: [profileSending([])] };
-  const { kind, released } = trialKindOf(planned.trial).diagnose(planned, { problem: INTERRUPTION_PROBLEMS[name] } as never, []);
-  expect([kind.includes('lost'), released?.kind]).toEqual([false, 'work lost after the response']);
+  const { kind, refines } = trialKindOf(planned.trial).diagnose(planned, { problem: INTERRUPTION_PROBLEMS[name] } as never, []);
+  expect([kind.includes('lost'), refines]).toEqual([false, 'work lost after the response']);
 });
 
 test('what differs between equal serial runs is volatile, and a name if it is also handed out', () => {
