@@ -225,7 +225,7 @@ describe('an invocation', () => {
       },
     });
     expect(result).toEqual(ok(1));
-    expect(eventsOf(eventLog, 'lease.expire-local')).toHaveLength(1);
+    expect(eventsOf(eventLog, 'lease.expire-local').map(({ body }) => body.byWallClock)).toEqual([undefined]);
     // Only the next activation has run the code.
     expect(begun).toHaveLength(1);
   });

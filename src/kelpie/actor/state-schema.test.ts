@@ -122,3 +122,13 @@ test.each([
   const both = (ctx) => (ctx.state.count++, wrong(ctx));
   expect(await outcomesOf({ count: 0 }, [both, read])).toEqual([expect.stringMatching(/^invalid-argument/), { count: 0 }]);
 });
+
+test('onActivate does not change the default of a schema', async () => {
+  const shared = { tags: [] };
+  const stateSchema = { '~standard': { version: 1, vendor: 'own', validate: (state) => ({ value: { ...shared, ...state } }) } };
+  const onActivate = (ctx) => void ctx.state.tags.push('own');
+  const actor = defineActor({ name: 'one', state: () => ({}), stateSchema, onActivate, operations: {} }).create();
+  const ctx = { actor: actorRef('one', 'a'), state: {} };
+  await actor.onActivate(ctx);
+  expect([ctx.state, shared]).toEqual([{ tags: ['own'] }, { tags: [] }]);
+});

@@ -46,3 +46,20 @@ test('a reminder that deletes the state cancels that setting too', async () => {
   const set = (ctx, payload) => ctx.reminders.set('a', { afterMicros: 10 * SECOND, payload });
   expect(await firedOf(set, (ctx) => (ctx.state = undefined))).toEqual(['a1']);
 });
+
+test('an activation replaces a reminder that is not due yet', async () => {
+  const fired = [];
+  await lab({
+    nodes: 1,
+    idleMicros: SECOND,
+    services: () => [new Reminders()],
+    hooks: {
+      onActivate: (ctx) => (ctx.state.n < 2 ? ctx.reminders.set('a', { afterMicros: 10 * SECOND, payload: ++ctx.state.n }) : undefined),
+      onReminder: (_, { payload }) => void fired.push(payload),
+    },
+    async script({ call, sleep }) {
+      for (const seconds of [5, 30]) await call('a', 'get').then(() => sleep(seconds * SECOND));
+    },
+  });
+  expect(fired).toEqual([2]);
+});

@@ -165,6 +165,13 @@ describe('the key-value space', () => {
     expect(result).toMatchObject(Object.keys(wrong).map(() => ({ error: { code: 'invalid-argument' } })));
   });
 
+  test('leaves a write after the end of its invocation unhandled, since no caller gets its error', async () => {
+    let kept;
+    const operations = { keep: ({ kv }) => void (kept = kv), late: () => void kept.set('k', 1) };
+    const run = lab({ nodes: 1, operations, script: ({ call }) => call('a', 'keep').then(() => call('a', 'late')) });
+    await expect(run).rejects.toThrow('its context is now invalid');
+  });
+
   test('refuses operations after the end of the invocation', async () => {
     let kept: LabContext | undefined;
     const { result } = await lab({
