@@ -1,5 +1,5 @@
 /** The check of a command, which simulated and real sandboxes share. */
-import { checkOptions, type OptionNames, wrongShape } from './options.js';
+import { type OptionNames, rejectInput, wrongOption, wrongShape } from './options.js';
 import { type SandboxCommand, SandboxError } from './sandbox-port.js';
 
 const FIELDS: OptionNames<SandboxCommand> = { program: true, args: true, input: true, timeoutMicros: true, outputBytesMax: true };
@@ -8,7 +8,8 @@ const FIELDS: OptionNames<SandboxCommand> = { program: true, args: true, input: 
 export function checkedCommand(command: SandboxCommand): SandboxCommand {
   const wrong = wrongShape('sandbox.run', command, FIELDS);
   if (wrong !== undefined) throw new SandboxError('invalid-argument', wrong);
-  checkOptions('sandbox.run', command, FIELDS);
+  const unknown = wrongOption('sandbox.run', command, FIELDS);
+  if (unknown !== undefined) rejectInput(unknown, new SandboxError('invalid-argument', unknown));
   const { program, args, timeoutMicros, outputBytesMax } = command;
   const refuse = (problem: string): never => {
     throw new SandboxError('invalid-argument', `${program}: ${problem}`);
