@@ -115,6 +115,8 @@ test.each([
     `const { prototype } = require('node:child_process').ChildProcess;
     const { spawn } = prototype;
     prototype.spawn = function (options) {
+      // Only once, since the storm then finishes the check in a new process.
+      prototype.spawn = spawn;
       const result = spawn.call(this, options);
       process.kill(this.pid, 'SIGINT');
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);

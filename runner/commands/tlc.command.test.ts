@@ -135,10 +135,10 @@ describe.skipIf(tlcPlace === undefined)('with TLC', () => {
     });
   });
 
-  test('a storm that is interrupted while TLC runs is undecided until it is resumed', { tags: 'full' }, () => {
+  test('a storm that is interrupted while TLC runs still gets its verdict', { tags: 'full' }, () => {
     const storm = 'storm --scenario closes --seeds 1 --workers 1 --tlc --out cut';
     expect(kelpie(storm, { JAVA_HOME: join(folder, 'interrupting') }).status).toBe(130);
-    expect(kelpie('report cut')).toMatchObject({ status: 3, stdout: expect.stringContaining('the storm is incomplete') });
+    expect(kelpie('report cut')).toMatchObject({ status: 0, stdout: expect.stringContaining('has judged 1 run') });
     expect(kelpie(`${storm} --resume`).status).toBe(0);
   });
 
