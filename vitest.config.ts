@@ -106,7 +106,13 @@ function configurationsOf(mode: string): TestProjectConfiguration[] {
 }
 
 const isInCi = process.env['KELPIE_DST_NO_SKIPS'] === '1';
-const reportersOfCi = (mode: string) => [new NoSkips(mode === 'tagged' ? 'full' : MODES[mode]?.tier), new CostliestFiles()];
+const TIERS_OF_MODES: Readonly<Record<string, readonly Tier[]>> = {
+  quick: ['quick'],
+  samples: ['slow'],
+  packed: ['quick', 'slow'],
+  tagged: ['full'],
+};
+const reportersOfCi = (mode: string) => [new NoSkips(TIERS_OF_MODES[mode] ?? []), new CostliestFiles()];
 
 export default defineConfig(({ mode }) => ({
   test: {

@@ -8,6 +8,7 @@ import { simTest } from '../entries/vitest.js';
 const CONFIGURATION = JSON.stringify({
   node: 'n1',
   listen: { host: '0.0.0.0', port: 7_101 },
+  allowsUnauthenticated: true,
   dataDirectory: 'data',
   database: { kind: 'foundationdb', clusterFile: 'fdb.cluster' },
   actors: [fileURLToPath(new URL('fixtures/failing-actors.ts', import.meta.url))],

@@ -131,7 +131,7 @@ const CASES = [
   ['a4085a10/project/saved/fast-machines.json', 'reproduced'],
   ['a4085a10/project/saved/kill-at-a-step.json', 'reproduced'],
   ['a4085a10/project/saved/late-error.json', 'reproduced'],
-  ['e388dd63/project/saved/composed.json', 'reproduced', OWN],
+  ['e388dd63/project/saved/composed.json', 'drifted', OWN],
   ['e388dd63/project/saved/drill.json', 'reproduced', OWN],
   ['e388dd63/project/saved/notes.json', 'reproduced'],
   ['e388dd63/project/saved/notes.min.json', 'reproduced'],

@@ -18,23 +18,23 @@ const MAY_SKIP: readonly string[] = [
   isRoot ? 'refuses a folder without write permission' : 'on a small disk',
 ];
 
-/** @param tier selects the tests that were to run; all of them when absent. */
-export function omissionsOf({ relativeModuleId: file, children }: CountedModule, tier?: Tier): string[] {
+/** @param tiers select the tests that were to run; all of them when there are none. */
+export function omissionsOf({ relativeModuleId: file, children }: CountedModule, ...tiers: readonly Tier[]): string[] {
   return [...children.allTests()]
-    .filter(({ tags }) => tier === undefined || tierOf(tags) === tier)
+    .filter(({ tags }) => tiers.length === 0 || tiers.includes(tierOf(tags)))
     .filter((test) => test.result().state === 'skipped' && !MAY_SKIP.some((part) => test.fullName.includes(part)))
     .map(({ fullName }) => `${file} skipped "${fullName}"; install what it needs in .ci/setup`);
 }
 
 export class NoSkips implements Reporter {
-  readonly #tier: Tier | undefined;
+  readonly #tiers: readonly Tier[];
 
-  constructor(tier: Tier | undefined) {
-    this.#tier = tier;
+  constructor(tiers: readonly Tier[]) {
+    this.#tiers = tiers;
   }
 
   onTestRunEnd(modules: readonly TestModule[]): void {
-    const omissions = modules.flatMap((module) => omissionsOf(module, this.#tier));
+    const omissions = modules.flatMap((module) => omissionsOf(module, ...this.#tiers));
     if (omissions.length === 0) return;
     console.error(omissions.join('\n'));
     process.exitCode = 1;
