@@ -21,5 +21,7 @@ test.each([
   [['slow', 'full'], 'full'],
 ])('a test with the tags %j must run in the tier %s, and when all tests run', (tags, own) => {
   const module = moduleOf({ one: 'skipped' }, tags);
-  expect((['quick', 'slow', 'full', undefined] as const).filter((tier) => omissionsOf(module, tier).length > 0)).toEqual([own, undefined]);
+  expect((['quick', 'slow', 'full', undefined] as const).filter((tier) => omissionsOf(module, ...(tier ? [tier] : [])).length > 0)).toEqual(
+    [own, undefined],
+  );
 });

@@ -58,10 +58,9 @@ test('requests race on their own data, and in pairs where one succeeds on that o
   const { code, output } = search(
     'postgres',
     `requests: { keep: ['POST', '/1/keep'], fill: ['POST', '/1/fill'], add: ['POST', '/3/add'], gone: ['POST', '/4/add'] },
-    data: { keep: { db: './one.sql' }, fill: { db: './both.sql' }, add: { db: './three.sql' }, gone: { db: './one.sql' }, ad: {} }`,
+    data: { keep: { db: './one.sql' }, fill: { db: './both.sql' }, add: { db: './three.sql' }, gone: { db: './one.sql' } }`,
   );
   expect(code, output).toBe(1);
-  expect(output).toContain("'data': there is no request 'ad'");
   expect(output).toContain('in 3 of 4 requests');
   const { findings, notTried } = JSON.parse(project.read('out/report.json'));
   // Both lost updates are in the same lines.

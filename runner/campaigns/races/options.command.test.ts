@@ -60,6 +60,7 @@ const OF_DESCRIPTION: Cases = {
   data: [{ nobody: { db: './a.sql' } }, /nobody/],
   looseResponses: [['nobody'], /'looseResponses': there is no request 'nobody'/],
   rejections: [[{}], /'rejections' must be/],
+  failsOnCrash: ['no', /failsOnCrash must be true or false/],
 };
 const OF_CHECK: Cases = {
   only: [['one'], /"pairs":1\b/],

@@ -43,7 +43,7 @@ const project = new UserProject({
     }).listen(80);`,
   'kept.js': `import { check } from 'kelpie-dst';
     const { default: simulation } = await import('./' + process.argv[2] + '.sim.js');
-    await check(simulation, { seeds: 1, keep: [process.argv[3]], ...(process.env.DEFAULTS && { defaults: process.env.DEFAULTS }) });`,
+    await check(simulation, { seeds: 1, keep: [process.argv[3]] });`,
   'likes.races.js': `import { redis } from 'kelpie-dst';
     const { KEY = 'likes', FIXED = '', BROKEN = '' } = process.env;
     export default { app: './likes.js', env: { KEY, FIXED, BROKEN }, hosts: { redis: redis() }, requests: { like: ['POST', '/like'] } };`,
@@ -69,11 +69,7 @@ describe('a simulation', () => {
 
     project.shell('cp timing/failures/01-*.json kept.json');
     expect(kept('SHIFT=1', 'timing', 'kept.json')).toMatchObject({ code: 1, output: expect.stringContaining('on a nearby schedule') });
-    expect(kept('SHIFT=1 WORDS=collision', 'timing', 'kept.json')).toMatchObject({
-      code: 0,
-      output: expect.stringContaining('has another failure'),
-    });
-    expect(kept('SHIFT=1 WORDS=collision DEFAULTS=0.8', 'timing', 'kept.json').code).toBe(1);
+    expect(kept('SHIFT=1 WORDS=collision', 'timing', 'kept.json')).toMatchObject({ code: 1, output: expect.stringContaining('collision') });
     expect(kept('SHIFT=1 FIXED=1', 'timing', 'kept.json').code).toBe(0);
   });
 

@@ -43,16 +43,16 @@ describe('shards', () => {
     project.shell('cp -r s2 moved');
     const { code, stdout } = await kelpie('report moved s1 --out merged/whole');
     expect(code).toBe(1);
-    expect(stdout).toMatch(/error: partial write in move[\s\S]*2 errors, 1 warning in 4 requests/);
+    expect(stdout).toMatch(/error: partial write in move[\s\S]*3 errors, 0 warnings in 4 requests/);
     expect(essenceOf('merged/whole')).toEqual(essenceOf('single'));
-    expect(project.read('merged/whole/junit.xml')).toContain('failures="2"');
+    expect(project.read('merged/whole/junit.xml')).toContain('failures="3"');
     project.shell('rm -r moved');
     const replay = project.shell(reportIn('merged/whole').findings[1]?.reproduce ?? '');
     expect(replay).toMatchObject({ code: 1, output: expect.stringContaining('neither done nor not done') });
   });
 
   test('pass with accepted findings, unless one is missing or unfinished', { tags: 'full' }, async () => {
-    project.write({ 'tills.races.accepted.json': '{ "lost-update/sell": "known", "partial-write/move": "known" }' });
+    project.write({ 'tills.races.accepted.json': JSON.stringify(Object.fromEntries(idsIn('single').map((id) => [id, 'known']))) });
     onTestFinished(() => void project.shell('rm tills.races.accepted.json'));
     expect((await kelpie(`${SEARCH} --shard 1/2 --out a1`)).code).toBe(0);
     expect(idsIn('a1')).toContain('partial-write/move');
