@@ -62,7 +62,9 @@ export function mergedFindings(shards: Shards): readonly Saved[] {
   const merged: (Saved & { readonly place: number })[] = [];
   for (const group of groupsOf(sightingsIn(shards))) {
     const finding = findingOf(group, merged);
-    const isEarly = group.first.round <= FIRST_RACES && finding.level === 'error';
+    // What waits with the warnings is confirmed last, even if it is shown as an error.
+    const hasWaited = group.first.turn[0] !== 0;
+    const isEarly = group.first.round <= FIRST_RACES && !hasWaited;
     const { reservedId } = group.confirmed;
     merged.push({
       ...group.confirmed,
