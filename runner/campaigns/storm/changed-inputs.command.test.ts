@@ -45,8 +45,8 @@ test('--resume is refused after a change of anything that runs have read, and of
   }
 });
 
-test('a storm says if only the run before its seeds fails', () => {
-  expect(project.shell(storm('first'))).toEqual({ code: 0, output: expect.stringMatching(/No seed fails, but[^]*half\s+a\s+millisecond/) });
+test('a storm fails if only the run before its seeds does', () => {
+  expect(project.shell(storm('first'))).toEqual({ code: 1, output: expect.stringMatching(/No seed fails, but[^]*half\s+a\s+millisecond/) });
 });
 
 function accept(command: string, file: string): void {
@@ -56,11 +56,12 @@ function accept(command: string, file: string): void {
 
 test('an accepted id does not accept other words from the same line', () => {
   accept(`LOST=cache ${storm('shop')}`, 'shop');
-  expect(project.shell(`LOST=cache ${storm('shop')}`).code).toBe(0);
+  // Undecided, since no run passes.
+  expect(project.shell(`LOST=cache ${storm('shop')}`)).toEqual({ code: 3, output: expect.stringContaining('accepted: a known limit') });
   expect(project.shell(`LOST=cache,orders ${storm('shop')}`)).toEqual({ code: 1, output: expect.stringContaining('lost its orders') });
 });
 
 test('an accepted result of sim.always may hide the rest of its function', () => {
   accept(storm('whole'), 'whole');
-  expect(project.shell(storm('whole'))).toEqual({ code: 0, output: expect.stringContaining('it cut 2 runs short') });
+  expect(project.shell(storm('whole'))).toEqual({ code: 3, output: expect.stringContaining('it cut 2 runs short') });
 });
