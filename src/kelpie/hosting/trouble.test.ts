@@ -79,11 +79,11 @@ describe('peers with different stores', () => {
     expect(await first.actor(File, 'a').size()).toBe(3);
   });
 
-  test('a member that has lost its store stops, although it has started first', async () => {
+  test('a member that has lost its store and its dataDirectory stops, although it has started first', async () => {
     const before = [await start(0, { peers: { n1: at(1) } }), await start(1, { peers: { n0: at(0) } })];
     await before[1].actor(File, 'a').put(7);
     await Promise.all(before.map((node) => node.stop()));
-    const empty = await start(0, { peers: { n1: at(1) }, database: store('other') });
+    const empty = await start(0, { peers: { n1: at(1) }, database: store('other'), dataDirectory: join(folder, 'new') });
     const healthy = await start(1, { peers: { n0: at(0) } });
     expect(await empty.ended).toEqual({ kind: 'not-admitted', reason: expect.stringContaining('n1 uses another database') });
     expect(await healthy.actor(File, 'a').size()).toBe(7);

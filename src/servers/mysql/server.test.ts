@@ -105,11 +105,12 @@ DELIMITER ;
   });
 
   test('it listens on the port of its options, and names one that is misspelled', async () => {
-    const { result, run } = await runOf(async (sim) => {
-      await sim.host('db', mysql({ port: 7_000, shema: SCHEMA })).ready;
+    const { result } = await runOf(async (sim) => {
+      await sim.host('db', mysql({ port: 7_000 })).ready;
       return sim.host('app', async () => answer(await connect({ port: 7_000 }), 'select 1')).finished;
     });
-    expect([result, run.caveats]).toMatchObject(['1', [{ text: expect.stringContaining("did you mean 'schema'") }]]);
+    expect(result).toBe('1');
+    expect(() => mysql({ shema: SCHEMA })).toThrow("did you mean 'schema'");
   });
 
   test('an error in the schema names its line', async () => {
