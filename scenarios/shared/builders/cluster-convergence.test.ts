@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { NodeId } from '../../../src/core/ports.js';
 import type { KelpieEvent, OperationEvent } from '../../../src/kelpie/events/kelpie-events.js';
-import type { TraceEvent, WorldEvent } from '../../../src/core/trace.js';
+import type { WorldEvent } from '../../../src/core/trace.js';
 import { ClusterConvergence } from './cluster-convergence.js';
 
 type Body = KelpieEvent | OperationEvent | WorldEvent;
@@ -13,7 +13,7 @@ const WATCHED = 'ledger:l1';
 function after(...events: readonly Emitted[]): ClusterConvergence {
   const convergence = new ClusterConvergence(WATCHED);
   events.forEach(([node, body], i) =>
-    convergence.observe({ at: 3_000_000 + i * 1_000_000, node, incarnation: 1, cause: -1, index: i, body } as TraceEvent),
+    convergence.observe({ at: 3_000_000 + i * 1_000_000, node, incarnation: 1, cause: -1, index: i, body }),
   );
   return convergence;
 }

@@ -16,7 +16,7 @@ const Account = defineActor({
   state: () => 0,
   operations: {
     add: (ctx, amount) => (ctx.state += amount),
-    quote: (_, text) => Promise.reject(new Error(`${text} is wrong`)),
+    quote: (_, text: string) => Promise.reject(new Error(`${text} is wrong`)),
     take: (ctx, amount) => (ctx.state -= amount),
     connect: () => Promise.reject(new Error(`no route to postgres://app:private-1@db/shop?key=private-2 with ${process.env.SHOP_API_KEY}`)),
     pay: (ctx) =>

@@ -91,14 +91,14 @@ describe.skipIf(!hasRedis)(NAME, { tags: 'slow', timeout: 60_000 }, () => {
     ['LOADING', 'load', (admin) => admin.debug('POPULATE', 100_000).then(() => admin.debug('RELOAD'))],
   ])('%s', async (code, operation, enter) => {
     const { port, admin } = await realServer();
-    let refused;
+    const refused = new Set();
     const state = new RedisState(
       {
         step: () => true,
         caveat: () => undefined,
         expiresAfter: () => undefined,
         ambient: { wallMicros: () => 0 },
-        judgeRedis: (asked) => (asked === refused ? { kind: 'refuse' } : undefined),
+        judgeRedis: (asked) => (refused.has(asked) ? { kind: 'refuse' } : undefined),
       },
       6379,
       new Settings(false),
@@ -106,7 +106,7 @@ describe.skipIf(!hasRedis)(NAME, { tags: 'slow', timeout: 60_000 }, () => {
     const begun = [await realClient(port, QUEUED), ownClient(state, QUEUED)];
     enter(admin, port).catch(() => undefined);
     while (!(await (await realClient(port))('SET other 1')).startsWith(`-${code}`)) await sleep(10);
-    refused = operation;
+    refused.add(operation);
     state.isLoading = operation === 'load';
     expect(begun[1]('EXEC')).toBe(await begun[0]('EXEC'));
     for (const line of SEQUENCES) expect(ownClient(state)(line), line).toBe(await (await realClient(port))(line));
@@ -157,7 +157,7 @@ async function codesUnder(only, options) {
     const { run } = await simulate(draw(seed, scenario, { faults, only }), { scenario, faults });
     expect(run.verdict, run.reason).toBe('pass');
   }
-  return [...seen].sort();
+  return [...seen].map(String).sort();
 }
 
 test.each([
