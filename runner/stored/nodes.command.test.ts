@@ -51,7 +51,8 @@ interface Connection {
 
 /** A client of the nodes that listen at these ports. */
 async function connect(ports: readonly number[]): Promise<Connection> {
-  const [clock, random] = [new RealClock(), new RealRandom()];
+  const clock = new RealClock();
+  const random = new RealRandom();
   const tracer = { emit: () => undefined, count: () => undefined };
   const addresses = new Map(ports.map((port, i) => [`n${i + 1}`, { host: '127.0.0.1', port }]));
   const transport = await openTcpTransport({ self: 'reader', addressOf: (node) => addresses.get(node), clock, random, tracer });

@@ -14,7 +14,8 @@ export function withMemoryBound(wasm: Uint8Array, megabytes: number): Uint8Array
   const section = sectionsOf(bytes).get(MEMORY_SECTION);
   if (section === undefined) throw new RangeError('the WebAssembly module has no memory section');
   const reader = new Reader(bytes, section.content);
-  const [count, flags] = [reader.number(), reader.byte()];
+  const count = reader.number();
+  const flags = reader.byte();
   if (count !== 1 || flags > 1) throw new RangeError('the WebAssembly module must have exactly one memory that is not shared');
   const pagesMin = reader.number();
   const pagesMax = Math.min(PAGES_MAX, Math.floor((megabytes * 1_048_576) / PAGE_BYTES));

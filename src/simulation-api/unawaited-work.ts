@@ -28,7 +28,7 @@ export async function failureOfUnawaited(
   let checking: NodeId | undefined;
   const recorder = ({ body }: TraceEvent): void => {
     hasEnded ||= body.type === 'phase' && 'phase' in body && body.phase === 'end';
-    // All checks report through the test, whoever makes them.
+    // The event of a failed check names the test, even if a host has made the check.
     if (body.type === 'check.failed') checking ??= running()?.node;
   };
   const scenario = Object.create(simulation, { auditBaseline: { value: () => baseline } }) as Scenario;

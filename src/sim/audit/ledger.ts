@@ -43,7 +43,7 @@ export class Account {
   lastFailure = '';
   /** Whether it failed while the scenario had disturbed the system by hand. */
   hasExcuse = false;
-  /** Present if it has ended for good with an exit code other than 0, and the scenario had done nothing to the system. */
+  /** Present if it has exited with a code other than 0 and is not restarted, and the scenario had done nothing to the system. */
   failedExit: { readonly why: string; readonly isUndisturbed: boolean } | undefined;
 
   abandon(request: OpenRequest): void {
