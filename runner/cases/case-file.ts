@@ -111,7 +111,12 @@ export const CASE_SCHEMA = z.strictObject({
   choices: z.record(z.string(), z.int().min(1)).optional(),
   chaosMicros: z.int().min(1),
   rounds: z.int().min(1).max(ROUNDS_MAX).optional(),
-  limits: z.strictObject({ events: z.int().min(1), simMicros: z.int().min(1), queueLength: z.int().min(1) }),
+  limits: z.strictObject({
+    events: z.int().min(1),
+    simMicros: z.int().min(1),
+    queueLength: z.int().min(1),
+    candidates: z.int().min(1).optional(),
+  }),
   past: z.array(z.string()).optional(),
 });
 

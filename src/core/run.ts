@@ -94,7 +94,12 @@ export interface Limits {
   readonly events: number;
   readonly simMicros: Micros;
   readonly queueLength: number;
+  /** The strategy chooses among this many ready events of one kind and process, and the others wait their turn. It ends no run. All when absent. */
+  readonly candidates?: number;
 }
+
+/** `Limits.candidates` of new cases. Each step takes time in proportion to it. */
+export const CANDIDATES_MAX = 32;
 
 /** The input of one run, as plain JSON. */
 export interface Case {

@@ -3,7 +3,7 @@
  * takes. Seeds aim their faults at that. Whatever appears only in other runs gets dormant faults (see `Dormancy`).
  */
 import type { Micros, NodeId } from '../core/ports.js';
-import type { Case, Run, ServerAnswers, Workload } from '../core/run.js';
+import { CANDIDATES_MAX, type Case, type Run, type ServerAnswers, type Workload } from '../core/run.js';
 import type { Capability } from '../core/seams.js';
 import { simulate } from '../sim/simulate.js';
 import type { TraceEvent } from '../core/trace.js';
@@ -79,7 +79,7 @@ export const plainCase = ({ id, convergenceMicros }: Pick<Scenario, 'id' | 'conv
   workload: { nodes: 0, clients: 1, operations: [], hosts: [], values: {} },
   knobs: {},
   chaosMicros: CHAOS_MICROS,
-  limits: { events: 5_000_000, simMicros: convergenceMicros, queueLength: 200_000 },
+  limits: { events: 5_000_000, simMicros: convergenceMicros, queueLength: 200_000, candidates: CANDIDATES_MAX },
 });
 
 /** What a run before the seeds has found. */

@@ -149,6 +149,8 @@ function created(_id: number, kind: string, _trigger: number, resource: object):
     void Promise.resolve().then(() => adoptTimeout(ambient, resource as RealTimeout));
     return;
   }
+  // It only frees a parser for which Node's pool of 1000 has no room. That pool outlives runs, so it must cause no event.
+  if (kind === 'Immediate' && caller === 'node:_http_common') return;
   if (kind === 'Immediate' && caller?.startsWith('node:internal/') === true) {
     void Promise.resolve().then(() => adopt(ambient, resource as RealTimer));
     return;

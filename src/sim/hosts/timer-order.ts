@@ -12,6 +12,10 @@ export class TimerOrder {
   /** Timers that are due. The first one is late. */
   #held: QueuedEvent[] | undefined;
 
+  get isHolding(): boolean {
+    return this.#held !== undefined;
+  }
+
   /** When a timer of this duration fires that a fault may have moved to an earlier time. */
   notBeforeItsLike(duration: Micros, at: Micros): Micros {
     const fires = Math.max(at, this.#lastAt.get(duration) ?? 0);

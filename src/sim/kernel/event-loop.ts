@@ -173,6 +173,10 @@ export class EventLoop implements Loop {
     }
   }
 
+  withholds(phase: Phase): boolean {
+    return this.isBusy || (phase === 'timers' && this.timers.isHolding);
+  }
+
   admits(event: QueuedEvent): boolean {
     if (event.what === COMPUTED || event.what === LATE_TIMER) return true;
     const beginsCheck = event.phase === 'check' && event.turn === this.#turn;

@@ -31,6 +31,7 @@ export const queuedEvent = (
   turn: 0,
   successor: undefined,
   next: undefined,
+  lane: undefined,
   cancel: cancelEvent,
 });
 

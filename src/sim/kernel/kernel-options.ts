@@ -45,4 +45,4 @@ export type Ending =
   | { readonly kind: 'idle' }
   /** A watchdog ended a program that never returned. */
   | { readonly kind: 'hung'; readonly reason: string }
-  | { readonly kind: 'limit'; readonly limit: keyof Limits };
+  | { readonly kind: 'limit'; readonly limit: Exclude<keyof Limits, 'candidates'> };

@@ -14,7 +14,7 @@ import type { Interference } from '../../core/observed.js';
 import type { EventDetails, Host, Incarnation, Scheduled } from './host.js';
 import type { Ending, KernelOptions } from './kernel-options.js';
 import { Process, type QueuedEvent } from './process.js';
-import { dropSettled, inOrder, takeAt } from './ready-events.js';
+import { ReadyEvents } from './ready-events.js';
 import { RealWork } from './real-work.js';
 import { type Chooser, chooserOf, redrawnChooserOf } from './schedule.js';
 import { runByMacrotasks, turnRealLoop } from './real-turns.js';
@@ -56,7 +56,7 @@ export class Kernel implements Host {
 
   readonly #options: KernelOptions;
   readonly #queue = new EventQueue();
-  readonly #ready: QueuedEvent[] = [];
+  readonly #ready: ReadyEvents;
   readonly #chooser: Chooser;
   readonly #hash: RollingHash;
   readonly #listeners: readonly TraceListener[];
@@ -87,6 +87,7 @@ export class Kernel implements Host {
     const random = options.random.fork('schedule');
     this.#chooser =
       options.isRedrawn === undefined ? chooserOf(options.strategy, random) : redrawnChooserOf(options.strategy, random, options.isRedrawn);
+    this.#ready = new ReadyEvents(options.limits.candidates);
     this.#hash = new RollingHash();
     this.#listeners = options.listeners ?? [];
     this.#recorder = options.recorder;
@@ -248,13 +249,13 @@ export class Kernel implements Host {
   resume(process: Process): void {
     for (const one of process.family()) {
       one.paused = false;
-      for (const event of one.parked.splice(0)) if (event.callback !== undefined) this.#ready.push(event);
+      this.#ready.putBack(one.parked.splice(0), 'last');
     }
   }
 
   /** Puts events that had to wait before those that have just become ready. */
   makeReady(events: readonly QueuedEvent[]): void {
-    for (const event of [...events, ...this.#ready.splice(0)]) this.#ready.push(event);
+    this.#ready.putBack(events, 'first');
   }
 
   /**
@@ -495,16 +496,17 @@ export class Kernel implements Host {
         if (event.phase !== 'poll') return true;
         event.at = this.#now + verdict.micros;
         if (verdict.micros > 0) this.#queue.push(event);
-        else this.#ready.push(event);
+        else this.#ready.candidates.push(event);
         return false;
     }
   }
 
   /** The next event by time. If several are ready, the strategy decides. */
   #take(): QueuedEvent | undefined {
-    const ready = this.#ready;
+    const ready = this.#ready.candidates;
     const queue = this.#queue;
     for (;;) {
+      if (ready.length === 0 && this.#ready.waiting > 0) this.#ready.refresh();
       if (ready.length === 0) {
         const first = queue.pop();
         if (first === undefined || first.at > this.simMicrosMax) {
@@ -512,20 +514,20 @@ export class Kernel implements Host {
           return undefined;
         }
         this.#now = first.at;
-        if (!queue.beginsAt(first.at)) return first;
+        if (!queue.beginsAt(first.at) && this.#ready.waiting === 0) return first;
         ready.push(first);
       }
       // Resumed and zero-delay events join those of the same time that are still in the queue.
       while (queue.beginsAt(this.#now)) ready.push(queue.pop() as QueuedEvent); // it is not empty
-      if (ready.length > 1) dropSettled(ready);
+      if (ready.length > 1 || this.#ready.waiting > 0) this.#ready.refresh();
       if (ready.length > 0) return ready.length === 1 ? ready.pop() : this.#takeChosen(ready);
     }
   }
 
   #takeChosen(ready: QueuedEvent[]): QueuedEvent {
-    const index = inOrder(ready, this.#choose(ready));
+    const index = this.#ready.indexFor(this.#choose(ready));
     if (this.#keepsDecisions) this.decisions.push(index);
-    return takeAt(ready, index);
+    return this.#ready.takeAt(index);
   }
 
   #choose(ready: readonly QueuedEvent[]): number {
@@ -544,9 +546,10 @@ export class Kernel implements Host {
     event.streak = this.streak + 1;
     if (this.calls !== undefined && owner !== undefined && owner === this.current) this.calls.scheduled(event);
     if (this.#explorer !== undefined) this.#explorer.scheduled(event, this.#now, line);
-    if (at <= this.#now) this.#ready.push(event);
+    if (at <= this.#now) this.#ready.candidates.push(event);
     else this.#queue.push(event);
-    if (this.#queue.length + this.#ready.length > this.#queueMax) this.#ending ??= { kind: 'limit', limit: 'queueLength' };
+    if (this.#queue.length + this.#ready.candidates.length + this.#ready.waiting > this.#queueMax)
+      this.#ending ??= { kind: 'limit', limit: 'queueLength' };
     return event;
   }
 }

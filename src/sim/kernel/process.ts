@@ -21,6 +21,8 @@ export interface Loop {
   polls(): void;
   /** The index of the event that runs if the strategy has chosen this one of the process. */
   next(ready: readonly QueuedEvent[], chosen: number): number;
+  /** Whether it would take every event of this phase, instead of running it. */
+  withholds(phase: Phase): boolean;
   /** Whether the event runs now. Otherwise the loop has taken it. */
   admits(event: QueuedEvent): boolean;
 }
@@ -123,6 +125,18 @@ export interface Canceller {
   cancel(event: QueuedEvent): void;
 }
 
+/** The ready events of one kind and process. See `ReadyEvents`. */
+export interface Lane {
+  /** The refresh in which `candidates` and `lastPutBack` were counted. */
+  round: number;
+  candidates: number;
+  /** The ends of the backlog. */
+  first: QueuedEvent | undefined;
+  last: QueuedEvent | undefined;
+  /** The last of the former candidates at the front of the backlog. */
+  lastPutBack: QueuedEvent | undefined;
+}
+
 /** A scheduled event, and its own handle. */
 export interface QueuedEvent {
   /** Changes only while the event is in no queue. */
@@ -152,7 +166,9 @@ export interface QueuedEvent {
   turn: number;
   /** Takes the place of a timer that came too early. */
   successor: { cancel(): void } | undefined;
-  /** Belongs to the wheel. */
+  /** Belongs to the wheel, or to the backlog of its lane. */
   next: QueuedEvent | undefined;
+  /** Set once it has been ready in a crowd, or has been put back. */
+  lane: Lane | undefined;
   cancel(): void;
 }
