@@ -6,6 +6,7 @@ import { Chalk, type ChalkInstance } from 'chalk';
 import type { Case, FaultDraw, Run, SpecReport } from '../src/core/run.js';
 import type { TraceEvent } from '../src/core/trace.js';
 import { isOfSimulation } from '../src/core/scenario-mode.js';
+import { callsText } from './calls.js';
 import { joinedCaveats } from './caveat-lines.js';
 import { crossCheckLines } from './cross-check.js';
 import { eventLog } from './event-log.js';
@@ -183,6 +184,7 @@ function knownLines(run: Run, trace: readonly TraceEvent[], story: Story | undef
     ...many(label, 'also', folded(others.join(', '), WRAP_WIDTH).filter(Boolean)),
     ...many(label, 'waiting', (story === undefined ? (run.waiting ?? []) : []).map(printable)),
     ...many(label, 'missing', run.pending.slice(1, PENDING_MAX).map(printable)),
+    ...callsText(run, trace),
     ...storyLog(story, trace, verbose),
   ];
 }

@@ -1,4 +1,5 @@
 /** A trace as the things that a system does: requests, statements, commands, files, output, and what faults do to hosts. */
+import { isCallEvent } from '../../src/core/call-events.js';
 import { isLockWait } from '../../src/core/observed.js';
 import type { Closing, Note } from '../../src/core/observed.js';
 import type { Micros, NodeId } from '../../src/core/ports.js';
@@ -241,6 +242,8 @@ export class Happenings {
   }
 
   #addPlain(event: TraceEvent): void {
+    // Reports list them apart.
+    if (isCallEvent(event.body)) return;
     const kind = kindOf(event);
     if (event.body.type === 'kill' || event.body.type === 'crash' || event.body.type === 'exit')
       for (const [key, request] of this.unanswered) if (request.node === event.node) this.unanswered.delete(key);

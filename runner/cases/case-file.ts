@@ -10,6 +10,7 @@ import { parseJson, readText } from '../../src/text/text-file.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { useSavedAnswers } from '../../src/servers/lockstep/saved-answers.js';
 import { writeResult } from '../files/write-whole.js';
+import { CALL_PLAN } from './call-plan-schema.js';
 import type { CaseFile } from './case.js';
 import { currentOrigin } from '../files/current-origin.js';
 import { ORIGIN_SCHEMA, SEED_SCHEMA } from './stored-fields.js';
@@ -107,6 +108,7 @@ export const CASE_SCHEMA = z.strictObject({
       error: 'must not be larger than latencyMicrosMax',
     }),
   workload: z.object({ nodes: COUNT, clients: COUNT, operations: z.array(OPERATION) }).catchall(z.json()),
+  calls: z.record(z.string(), CALL_PLAN).optional(),
   knobs: z.record(z.string(), z.number()),
   choices: z.record(z.string(), z.int().min(1)).optional(),
   chaosMicros: z.int().min(1),

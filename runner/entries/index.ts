@@ -136,6 +136,15 @@ export {
   serviceAddress,
   type World,
 } from '../../src/core/seams.js';
+export {
+  type CallbackBehaviour,
+  type CallDelay,
+  type CallGap,
+  type CallPlan,
+  type PlannedArgument,
+  type PlannedCall,
+} from '../../src/core/call-plan.js';
+export type { CallArgument, CallbackOptions, CallMethod, Calls, CallsOptions, Handles } from '../../src/simulation-api/calls/calls.js';
 export type { Rollout, RolloutKind } from '../../src/core/rollout.js';
 export type { HostHandle, HostOptions, Hosts, RestartPolicy } from '../../src/core/hosts.js';
 export type {

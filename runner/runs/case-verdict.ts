@@ -1,6 +1,6 @@
 /** A short result of a case, sufficient to decide whether two cases fail in the same way. */
 import { checkIdentity, type FailedCheck } from '../../src/core/failure-identity.js';
-import type { Run } from '../../src/core/run.js';
+import type { Case, Run } from '../../src/core/run.js';
 import { hostsOf } from '../../src/core/scenario-mode.js';
 import { placeOf } from '../../src/node/places/place.js';
 import type { Expected } from '../cases/expected.js';
@@ -13,6 +13,8 @@ export interface CaseVerdict extends Expected {
   readonly effects: string;
   /** Where the run ended. Absent if it did not complete. */
   readonly end?: Moment;
+  /** Those that the run has generated, or has taken from its case. */
+  readonly calls?: NonNullable<Case['calls']>;
   /** What the run has cost, see `WorkBudget`. Absent if it did not complete. */
   readonly work?: number | undefined;
   /** A horizon has ended the run before any failure. It counts as a pass, but might have failed later. */
@@ -38,7 +40,18 @@ export function verdictOf(run: Judged, effects = ''): CaseVerdict {
   const { verdict, violations, traceHash, events, simMicros = 0, traceEvents = 0 } = run;
   const end = traceEvents === 0 ? {} : { end: { simMicros, traceEvents } };
   const invariant = violations[0]?.invariant ?? null;
-  return { verdict, invariant, identity: identityOf(run), signature: signatureOf(run), traceHash, events, effects, ...end };
+  const calls = run.case?.calls;
+  return {
+    verdict,
+    invariant,
+    identity: identityOf(run),
+    signature: signatureOf(run),
+    traceHash,
+    events,
+    effects,
+    ...end,
+    ...(calls && { calls }),
+  };
 }
 
 /** The verdict of a run that had this horizon, if any. */
@@ -46,9 +59,9 @@ export const verdictWithin = (verdict: CaseVerdict, horizon: Horizon | undefined
   horizon?.isPassed === true ? { ...verdict, verdict: 'pass', invariant: null, signature: 'pass', isCut: true } : verdict;
 
 /** Without a violation, the verdict is the check. */
-export function failedCheckOf({ verdict, violations: [first], reason = '', thrown }: FailedRun): FailedCheck {
+export function failedCheckOf({ verdict, violations: [first], reason = '', thrown, case: run }: FailedRun): FailedCheck {
   if (first !== undefined) return first;
-  const place = verdict === 'crash' ? placeOf({ stack: reason }, reason.split('\n    at ')[0]) : undefined;
+  const place = verdict === 'crash' ? placeOf({ stack: reason }, reason.split('\n    at ')[0], run?.calls !== undefined) : undefined;
   return { invariant: verdict, seen: reason, ...(place && { place, finding: thrown ?? '' }) };
 }
 

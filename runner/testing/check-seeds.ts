@@ -1,4 +1,4 @@
-/** Runs many seeds of a simulation for a test runner, and explains the first that fails. */
+/** Runs many seeds of a simulation for a test runner, and explains the first that fails. With generated calls, it explains each distinct failure. */
 import type { Fault } from '../../src/core/fault.js';
 import { faults as allFaults } from '../../faults/index.js';
 import type { Scenario } from '../../src/core/scenario.js';
@@ -63,6 +63,10 @@ export interface SeedFailure {
   readonly shrunk: Shrunk | undefined;
   /** Made from the trace alone when absent. */
   readonly explanation?: Explanation;
+  /** With generated calls: how many seeds and kept cases fail in this way, of how many. */
+  readonly share?: { readonly failing: number; readonly tried: number };
+  /** The other distinct failures of the test. */
+  readonly others?: readonly SeedFailure[];
 }
 
 const SEEDS_DEFAULT = 100;
@@ -71,10 +75,15 @@ const SEEDS_MAX = 10_000_000;
 const CHECKED_ONE_IN = 20;
 /** A test that has failed should say so soon. */
 const SHRINK_RUNS = 150;
+/** Generated calls have many more parts, and their runs are mostly tiny. The work bounds the others. */
+const SHRINK_RUNS_WITH_CALLS = 1_500;
+/** Each costs a shrinking, and a screen of the report. */
+const FAILURES_MAX = 8;
 const SHRINK_WORK = 10 * WORK_PER_SECOND;
 /** For programs that compute much more than their work shows, and for very slow machines. */
 const SHRINK_MS_MAX = 30_000;
 const SLOW_RUN_MS = 100;
+const SPOILING: readonly Run['verdict'][] = ['hang', 'nondeterminism'];
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -182,16 +191,9 @@ export async function checkSeeds(
   });
   // A second run counts only if it fails.
   const first = ran.at(-1);
-  const failure = await firstFailingSeed(
-    scenario,
-    seeds,
-    label,
-    { ...options, isSingle: seedVariableOf(environment) !== undefined },
-    context,
-  );
+  const failure = await failingSeeds(scenario, seeds, label, { ...options, isSingle: seedVariableOf(environment) !== undefined }, context);
   if (failure !== undefined) {
-    if (first?.verdict !== 'pass' || sharedModules === undefined || ['hang', 'nondeterminism'].includes(failure.run.verdict))
-      return failure;
+    if (first?.verdict !== 'pass' || sharedModules === undefined || SPOILING.includes(failure.run.verdict)) return failure;
     const { run: again } = await runHere(first.case, { scenario, faults: allFaults });
     const isPoisoned = failsAlike(verdictOf(again), verdictOf(failure.run));
     return isPoisoned ? { ...failure, keptState: passedAtFirst(sharedModules) } : failure;
@@ -203,7 +205,39 @@ export async function checkSeeds(
   return ofFirst && { seed: seeds.find((entry) => !isCaseFile(entry)) ?? 0, tried: seeds.length, isFirst: true, ...ofFirst };
 }
 
-async function firstFailingSeed(
+/** The distinct failures of one test. */
+class Failures {
+  readonly #found: { readonly failure: SeedFailure; readonly verdict: CaseVerdict; failing: number }[] = [];
+
+  get isEmpty(): boolean {
+    return this.#found.length === 0;
+  }
+
+  /** Counts the run if it fails like an earlier one. */
+  repeats(run: Run): boolean {
+    if (run.verdict === 'pass' || this.isEmpty) return false;
+    const verdict = verdictOf(run);
+    const known = this.#found.find((one) => failsAlike(one.verdict, verdict));
+    if (known !== undefined) known.failing++;
+    return known !== undefined;
+  }
+
+  /** Returns whether the test goes on. Generated calls often meet several bugs, but a run that hangs or does not repeat spoils later ones. */
+  add(failure: SeedFailure, first: Run): boolean {
+    this.#found.push({ failure, verdict: verdictOf(first), failing: 1 });
+    return first.case.calls !== undefined && !SPOILING.includes(failure.run.verdict) && this.#found.length < FAILURES_MAX;
+  }
+
+  /** The first one, with the others. */
+  result(tried: number): SeedFailure | undefined {
+    const [first, ...others] = this.#found.map(({ failure, failing }) =>
+      failure.run.case.calls === undefined ? failure : { ...failure, share: { failing, tried } },
+    );
+    return first && others.length > 0 ? { ...first, others } : first;
+  }
+}
+
+async function failingSeeds(
   scenario: Scenario,
   seeds: readonly Seed[],
   randomLabel: string | undefined,
@@ -216,7 +250,9 @@ async function firstFailingSeed(
   // Reading it for each seed would slow small ones down.
   const begunMs = cpuMs();
   const waiting = new WaitingRuns();
+  const failures = new Failures();
   for (const [index, entry] of seeds.entries()) {
+    if (signal?.aborted === true && !failures.isEmpty) return failures.result(index);
     signal?.throwIfAborted();
     const file = isCaseFile(entry) ? entry : undefined;
     const kept = file === undefined ? undefined : await (await keptCases()).readKeptCase(file, directory, scenario);
@@ -232,17 +268,24 @@ async function firstFailingSeed(
     const first = kept === undefined ? own : await (await import('./around-kept-case.js')).searchAround(kept, own, scenario, signal);
     onRun?.(first);
     unmet.add(first);
-    if (first.verdict !== 'pass' && first.verdict !== 'hang' && (cpuMs() - begunMs) / (index + 1) >= SLOW_RUN_MS)
+    if (failures.repeats(first)) continue;
+    if (failures.isEmpty && first.verdict !== 'pass' && first.verdict !== 'hang' && (cpuMs() - begunMs) / (index + 1) >= SLOW_RUN_MS)
       onSlowFailure?.(first, file !== undefined);
     const failure = await failureOf(first, scenario, index % CHECKED_ONE_IN === CHECKED_ONE_IN - 1, file === undefined, context);
-    if (failure !== undefined)
-      return { seed: run.seed, tried: index + 1, ...(file === undefined ? {} : { file, isNearby: first.case !== own.case }), ...failure };
+    if (failure !== undefined) {
+      const ofFile = file === undefined ? {} : { file, isNearby: first.case !== own.case };
+      if (failures.add({ seed: run.seed, tried: index + 1, ...ofFile, ...failure }, first)) continue;
+      return failures.result(index + 1);
+    }
     if (file !== undefined) (await keptCases()).checkKeptPass(file, run, first);
     for (const { run: open, isRejected } of waiting.isFull || index === seeds.length - 1 ? await waiting.unaccepted(signal) : []) {
       const rejection = await rejectionOf(open, isRejected, scenario, context);
-      if (rejection !== undefined) return { seed: open.seed, tried: seeds.indexOf(open.seed) + 1, ...rejection };
+      if (rejection === undefined || failures.repeats(rejection.run)) continue;
+      if (!failures.add({ seed: open.seed, tried: seeds.indexOf(open.seed) + 1, ...rejection }, rejection.run))
+        return failures.result(index + 1);
     }
   }
+  if (!failures.isEmpty) return failures.result(seeds.length);
   // A single seed is run to look at it, and may well lack what others have.
   if (options.isSingle === true) return undefined;
   // The caller reports a failure of the run before the seeds, with its story.
@@ -329,6 +372,6 @@ function smaller(run: Case, verdict: CaseVerdict, scenario: Scenario, faults: re
     },
     scenario,
     faults,
-    bounds: { runs: SHRINK_RUNS, work: new WorkBudget(SHRINK_WORK) },
+    bounds: { runs: run.calls === undefined ? SHRINK_RUNS : SHRINK_RUNS_WITH_CALLS, work: new WorkBudget(SHRINK_WORK) },
   });
 }

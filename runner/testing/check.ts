@@ -13,9 +13,9 @@ import type { SimulationOptions } from '../../src/simulation-api/sim.js';
 import { noteEnvironment } from '../output/secret-sources.js';
 import { CaveatCounts } from '../runs/caveat-counts.js';
 import { tuneEngine } from '../runs/engine-flags.js';
-import { checkSeeds, type SeedOptions, seedNotice, seedsOf } from './check-seeds.js';
+import { checkSeeds, type SeedFailure, type SeedOptions, seedNotice, seedsOf } from './check-seeds.js';
 import { withConfig } from './config-checks.js';
-import { caveatMessage, earlyMessage, failureMessage } from './failure-message.js';
+import { caveatMessage, earlyMessage, failureMessage, severalFailures } from './failure-message.js';
 import { withFreshModules } from './fresh-modules.js';
 import { joinedCaveats } from '../../reports/caveat-lines.js';
 import { outputLines } from '../../reports/logs.js';
@@ -124,15 +124,22 @@ export function checkOf(
       for (const caveat of joinedCaveats(caveats.all())) console.warn(withoutSecrets(caveatMessage(name, caveat)));
       return;
     }
-    const again = test.again(failure.file === undefined ? failure.seed : undefined);
     const failed = failure.unrepeated ?? failure.run;
-    const assertion = test.printsDiffs === true ? assertionIn(failed) : undefined;
+    // A test runner prints one diff, after the whole message.
+    const assertion = test.printsDiffs === true && failure.others === undefined ? assertionIn(failed) : undefined;
     const compared = assertion && forRunner(assertion);
-    const lines = [failureMessage(name, failure, again, compared?.details)];
-    if (failure.file === undefined && failure.run.verdict !== 'nondeterminism') {
-      const { offerCase } = await import('./kept-cases.js');
-      lines.push(...(await offerCase(failure, { file, module: source === file ? undefined : source, again })));
-    }
+    const reportOf = async (one: SeedFailure): Promise<string> => {
+      const again = test.again(one.file === undefined ? one.seed : undefined);
+      const report = [failureMessage(name, one, again, compared?.details)];
+      if (one.file === undefined && one.run.verdict !== 'nondeterminism') {
+        const { offerCase } = await import('./kept-cases.js');
+        report.push(...(await offerCase(one, { file, module: source === file ? undefined : source, again })));
+      }
+      return report.join('\n');
+    };
+    const failures = [failure, ...(failure.others ?? [])];
+    const reports = await Promise.all(failures.map(reportOf));
+    const lines = failures.length === 1 ? reports : [severalFailures(name, failures, reports)];
     lines.push(...(test.runs?.reported(failed, failure.isFirst === true, failure.trace) ?? []));
     // A test runner would print it before the failure.
     if (output.length > 0) lines.push('', ...(await (await import('./kept-output.js')).offerOutput(output, failure.run, file)));

@@ -1,5 +1,6 @@
 /** A failing simulation as the message of a test: what went wrong, what led there, and how to run it again. */
 import { earlyNotice, plainFailure, plainLog } from '../../reports/plain-log.js';
+import { callsText } from '../../reports/calls.js';
 import { joinedCaveats } from '../../reports/caveat-lines.js';
 import { originText } from '../../reports/origin.js';
 import { counted, describeFault, duration, printable, timeOfDay } from '../../reports/text.js';
@@ -9,7 +10,7 @@ import { isPlainNetwork } from '../cases/plain-world.js';
 import type { SeedFailure } from './check-seeds.js';
 import type { CountedCaveat } from '../runs/caveat-counts.js';
 import { upgradeSentence, versionsSentence } from '../../reports/versions-text.js';
-import { verdictText } from '../../reports/headline.js';
+import { headlineOf, verdictText } from '../../reports/headline.js';
 
 function caseText({ faults, network, fastMachines, timeOfDayMicros = 0, clockReadMicros = 0 }: Case, hasMessages: boolean): string {
   const parts = [faults.length === 0 ? 'no faults' : faults.map((fault) => `${fault.id} ${describeFault(fault)}`).join('; ')];
@@ -22,8 +23,10 @@ function caseText({ faults, network, fastMachines, timeOfDayMicros = 0, clockRea
   ].join(', ');
 }
 
-function whichRun({ seed, file, isNearby, isFirst, tried }: SeedFailure): string {
+function whichRun({ seed, file, isNearby, isFirst, tried, share }: SeedFailure): string {
   if (isFirst === true) return 'in the run before its seeds, which has no faults';
+  if (file === undefined && share !== undefined && share.tried > 1)
+    return `with seed ${seed}, and ${share.failing === 1 ? 'no' : share.failing - 1} more of ${share.tried} seeds`;
   if (file === undefined) return `with seed ${seed}, after ${counted(tried, 'seed')}`;
   return `with the kept case ${file}${isNearby === true ? ', on a nearby schedule' : ''}`;
 }
@@ -47,6 +50,7 @@ export function failureMessage(name: string, failure: SeedFailure, again: string
     ...(keptState === undefined ? [] : ['', keptState]),
     ...(versions === undefined ? [] : [`  versions   ${versions}`]),
     ...(upgrade === undefined ? [] : [`  upgrade    ${upgrade}`]),
+    ...callsText(unrepeated ?? run, trace),
     ...events,
     ...(explanation?.outOfBudget === undefined ? [] : ['', explanation.outOfBudget]),
     ...(shrunk === undefined
@@ -64,6 +68,17 @@ export function failureMessage(name: string, failure: SeedFailure, again: string
     '',
     `Run it again: ${again}`,
   ].join('\n');
+}
+
+/** The message of a test with several failures: a list of them, and then the report of each. */
+export function severalFailures(name: string, failures: readonly SeedFailure[], reports: readonly string[]): string {
+  const titles = failures.map(({ run, unrepeated }, nth) => {
+    const [violation] = run.violations;
+    const title = violation?.finding === undefined ? headlineOf(unrepeated ?? run) : printable(violation.seen);
+    return `  ${nth + 1}. ${title}`;
+  });
+  const sections = reports.flatMap((report, nth) => ['', `--- Failure ${nth + 1} of ${reports.length} ---`, '', report]);
+  return [`${name} has ${failures.length} distinct failures:`, ...titles, ...sections].join('\n');
 }
 
 /** What a test prints while its report is being made. */

@@ -163,8 +163,11 @@ export interface Environment {
   /**
    * Where the user's code has made this error. Undefined if its stack has none of that code.
    * @param message of the failure, if it has one.
+   * @param isGenerated whether generated calls have led there. Their paths and values vary, so only the check itself identifies the place.
    */
-  readonly placeOf?: (error: Pick<Error, 'stack'>, message?: string) => FailurePlace | undefined;
+  readonly placeOf?: (error: Pick<Error, 'stack'>, message?: string, isGenerated?: boolean) => FailurePlace | undefined;
+  /** A value of the user's program in one short line. */
+  readonly show?: (value: unknown) => string;
   /** Undefined unless the error is a failed assertion of a library. */
   readonly assertionOf?: (error: unknown) => FailedAssertion | undefined;
   /** Call it before a check. The result says afterwards whether the check only makes assertions, so that returning nothing is its success. */

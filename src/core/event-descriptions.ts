@@ -45,7 +45,7 @@ export type OperationStep = { readonly id: string; readonly kind: string } | { r
 
 export interface EventDescription<Body = EventFields> {
   /** The event in plain words, after the name of its host: `confirms order 4`. */
-  sentence?(event: Body): string;
+  sentence?(event: Body, details: EventFields): string;
   /** How much it explains, from 0 to 100; 55 by default. Reports show events from 40, and those from 20 where there are few others. */
   readonly importance?: number;
   /** What it is about, such as an order or a key. A report follows the subject of the failure, and leaves out events about others. */
@@ -124,7 +124,7 @@ export function meaningOf(descriptions: EventDescriptions, event: ProgramEvent, 
     return typeof value === 'string' || typeof value === 'number' ? String(value) : undefined;
   };
   return {
-    sentence: text(() => description.sentence?.(fields)),
+    sentence: text(() => description.sentence?.(fields, details)),
     importance: description.importance,
     subject: text(() => description.subject?.(fields, details)),
     links: attempt(() => description.links?.(fields).map(String)) ?? [],

@@ -1,4 +1,5 @@
 /** A run takes a `Case` and returns a `Run`. Both are plain data that can be stored, sent, shrunk and judged again. */
+import type { CallPlan } from './call-plan.js';
 import type { EffectLimits } from './effect-limits.js';
 import type { Micros, NodeId, TraceValue } from './ports.js';
 import type { StepAddress } from './steps.js';
@@ -134,6 +135,8 @@ export interface Case {
   readonly network: NetworkShape;
   /** The sizes and operations that the scenario drew. */
   readonly workload: Workload;
+  /** Generated calls, by the host that makes them. For a host that is absent, the run generates them from the seed. */
+  readonly calls?: Readonly<Record<string, CallPlan>>;
   /** How hosts get from their previous version to the current one. When absent, they run only the current one. */
   readonly rollout?: Rollout;
   /** Drawn values of the limits and timeouts of the program under test. */
@@ -370,7 +373,7 @@ export type Judgement = 'holds' | 'violated' | 'unknown';
 export interface Run {
   readonly seed: Seed;
   readonly scenario: string;
-  /** Without dormant faults that never woke. A fault that chose steps is replaced by the faults that it placed. */
+  /** Without dormant faults that never woke. A fault that chose steps is replaced by the faults that it placed. With the calls that the run has generated. */
   readonly case: Case;
   readonly verdict: Verdict;
   /** False for the profile `beyond-budget`, which does not check liveness. */

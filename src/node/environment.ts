@@ -28,6 +28,7 @@ import { listen } from './net/servers.js';
 import { secureConnect, simulateTls, wrapSecurely } from './net/tls.js';
 import { connectHttp2, connectHttp2Promised, createHttp2Server, isHttp2Server, performServerHandshake } from './http/http2.js';
 import { type Program, runProgram } from './program.js';
+import { shownValue } from './shown-value.js';
 import { refusalOf, refuse } from './refusals.js';
 import { checkedDefault, CONNECT_DEFAULTS, connect, type ConnectDefaults, setSocketTimeout } from './net/sockets.js';
 import { NONCES } from './crypto/nonces.js';
@@ -365,6 +366,7 @@ export const nodeEnvironment: Environment = {
   program: programStarter({}),
   callSite,
   placeOf,
+  show: shownValue,
   assertionOf,
   watchAssertions,
   attach(process) {

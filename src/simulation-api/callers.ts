@@ -2,6 +2,7 @@
  * Who calls `sim`. Code continues as the process that resolves the promise that it awaits, so a promise of `sim` must be resolved by the host
  * that waits for it. Otherwise the rest of that host's function would run as the test, and survive a kill.
  */
+import type { Ambient } from '../core/ambient.js';
 import { Attached } from '../core/attached.js';
 import type { HostHandle } from '../core/hosts.js';
 import type { Micros, NodeId, Platform } from '../core/ports.js';
@@ -15,6 +16,7 @@ const FRAMES_MAX = 200;
 
 interface Caller {
   readonly platform: Platform;
+  readonly process: Ambient | undefined;
   readonly sleep: (ms: number) => Promise<void>;
 }
 
@@ -47,13 +49,13 @@ export class Callers {
 
   /** @param rootName of the function that awaits the function of the simulation. */
   constructor(test: Platform, rootName: string) {
-    this.#test = { platform: test, sleep: sleeper(test) };
+    this.#test = { platform: test, process: running(), sleep: sleeper(test) };
     this.#rootName = rootName;
   }
 
   /** The function of a host starts. Call the result when it has returned and the host ends. */
-  add(started: Omit<Host, 'handovers'>): () => void {
-    const host: Host = { ...started, handovers: new Set() };
+  add(started: Omit<Host, 'handovers' | 'process'>): () => void {
+    const host: Host = { ...started, process: running(), handovers: new Set() };
     this.#hosts.set(host.platform.node, host);
     return () => {
       for (const handOver of host.handovers ?? []) handOver();
@@ -64,6 +66,11 @@ export class Callers {
   sleep(ms: number): Promise<void> {
     const host = this.#host();
     return host === undefined ? this.#test.sleep(ms) : this.#wait(host, host.sleep(ms), micros(ms));
+  }
+
+  /** The process of the present caller. */
+  process(): Ambient {
+    return (this.#host() ?? this.#test).process as Ambient; // a simulation always runs under the guard
   }
 
   /** The present caller, for a loop whose later rounds have another stack. */

@@ -17,8 +17,8 @@ export const keepEvidence = (event: CheckEvent, evidence: Evidence): void => voi
 const stacks = new WeakMap<FailurePlace, string>();
 
 /** Where the user's code has made this error. @param message of the failure, if it has one */
-export function placeEvidence(environment: Environment | undefined, error: Error, message?: unknown): Evidence {
-  const place = environment?.placeOf?.(error, typeof message === 'string' ? message : undefined);
+export function placeEvidence(environment: Environment | undefined, error: Error, message?: unknown, isGenerated = false): Evidence {
+  const place = environment?.placeOf?.(error, typeof message === 'string' ? message : undefined, isGenerated);
   const assertion = environment?.assertionOf?.(error);
   if (place !== undefined) stacks.set(place, error.stack ?? '');
   return { ...(place && { place }), ...(assertion && { assertion }) };

@@ -11,6 +11,8 @@ import type { Scenario } from '../core/scenario.js';
 import { UsageError } from '../core/usage-error.js';
 import type { Watching } from '../core/watching.js';
 import { type AuditBaseline, type Learned, NO_BASELINE } from '../core/workload-audit.js';
+import { LINGER_MS } from './calls/generator.js';
+import { micros } from './sim.js';
 import { failureOfUnawaited } from './unawaited-work.js';
 import { type Pace, PaceMeter } from './pace.js';
 import { HASH_VERSION } from '../core/trace.js';
@@ -175,6 +177,7 @@ export async function discover(
   });
   if (badInput !== undefined) throw new UsageError(`simulation '${simulation.summary}': ${badInput}`);
   const { baseline, unawaited } = learned;
+  const { calls } = result.case;
   for (const client of driven?.clientHosts ?? []) ended.add(client);
   const hosts = [...booted].filter((node) => !ended.has(node));
   if (hosts.length > 0) offers.add('process').add('resource');
@@ -188,7 +191,8 @@ export async function discover(
     goals: [...goals].sort(),
     offers: [...offers],
     sendsDatagrams,
-    micros: endAt - chaosAt,
+    // Faults would be wasted on the quiet time after generated calls.
+    micros: Math.max(0, endAt - chaosAt - (calls === undefined ? 0 : micros(LINGER_MS))),
     pace: meter.paceOf(hosts),
     baseline,
     serverAnswers: serverAnswers?.(),
@@ -196,7 +200,7 @@ export async function discover(
   };
   const found = { discovery, run: hasGoneOn ? undefined : result };
   if (unawaited === undefined) return found;
-  const left = { run, test: TEST_HOST, baseline: { ...baseline, continues: unawaited } };
+  const left = { run: { ...run, ...(calls && { calls }) }, test: TEST_HOST, baseline: { ...baseline, continues: unawaited } };
   return {
     ...found,
     async withUnawaited(again) {

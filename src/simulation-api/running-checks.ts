@@ -158,6 +158,11 @@ export class Checks {
     this.#ambient = own && onlooker(own);
   }
 
+  /** Whether the function of the simulation has returned. */
+  get hasEnded(): boolean {
+    return this.#hasEnded;
+  }
+
   /** @param finding identifies an assertion of this package, which has no place in the user's code. */
   assert(condition: unknown, message: string, finding?: string): void {
     if (typeof message !== 'string' || message === '') this.#refuse('sim.assert needs a message that says what went wrong');
@@ -254,6 +259,11 @@ export class Checks {
   /** An assertion of a library has thrown where only a client would learn of it. */
   thrown(error: Error): void {
     this.#fail('assert', 'the assertion holds', error.message, this.#located(error, error.message));
+  }
+
+  /** A check of this package has failed, where it must not throw. @param error shows the place in the user's code. */
+  found(check: string, expected: string, seen: string, evidence: Evidence, error?: Error): void {
+    this.#failUnlessPast(check, expected, seen, { ...(error && this.#located(error)), ...evidence });
   }
 
   history(model: HistoryModelName, options: HistoryOptions = {}): RecordedHistory {
@@ -366,7 +376,7 @@ export class Checks {
   }
 
   #located(call: Error, message?: unknown): Evidence {
-    return placeEvidence(this.#environment, call, message);
+    return placeEvidence(this.#environment, call, message, this.#stage.calls.isUsed);
   }
 
   /**

@@ -1,4 +1,5 @@
 /** Events of a `simulation()`: requests between its hosts, what it states about itself, and the values that it draws. */
+import { callEvents } from '../core/call-events.js';
 import type { TraceValue } from '../core/ports.js';
 import type { Sentences } from '../core/trace.js';
 import { describing, type EventDescriptions, extended, type OperationOutcome } from '../core/event-descriptions.js';
@@ -70,7 +71,7 @@ const REQUESTS: EventDescriptions = {
 
 const WITHOUT_OPERATIONS = describing(SIMULATION_SENTENCES, (type) => IMPORTANCE[type]);
 
-export const simulationEvents: EventDescriptions = extended(WITHOUT_OPERATIONS, REQUESTS);
+export const simulationEvents: EventDescriptions = { ...extended(WITHOUT_OPERATIONS, REQUESTS), ...callEvents };
 
 /** For a simulation that has operations of its own, of which its requests are only parts. */
 export const plainRequests: EventDescriptions = Object.fromEntries(Object.entries(WITHOUT_OPERATIONS).filter(([type]) => type in REQUESTS));

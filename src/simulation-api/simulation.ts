@@ -1,5 +1,6 @@
 /** `simulation()`: a scenario whose one client is the user's function, which starts the hosts itself. */
 import { Attached } from '../core/attached.js';
+import type { Environment } from '../core/environment.js';
 import type { HostHandle, HostOptions } from '../core/hosts.js';
 import type { Scenario, Stage } from '../core/scenario.js';
 import type { Scenario as UserScenario } from '../core/user-scenario.js';
@@ -19,6 +20,8 @@ import { addedMicros, NO_PACE } from './pace.js';
 import { repeatingRandom } from './repeating-random.js';
 import { micros, type Sim, type SimulationOptions, type SimulationProgram } from './sim.js';
 import { Callers } from './callers.js';
+import { Judge } from './calls/judge.js';
+import { CallsOfRun } from './calls/sim-calls.js';
 import { drawValue, FIRST_VALUE, type ValuePath } from './values.js';
 import { checkOptions, checkTestOptions, type OptionNames, rejectInput } from '../core/options.js';
 import { checkNoLateOptions, SIMULATION_OPTIONS, withSettings } from './settings.js';
@@ -166,7 +169,7 @@ export function simulationOf({ owner, name, options, program, driver }: Definiti
       atEnd: (callback) => void atEnd.push(callback),
     };
     const host = hostStarter(stage.hosts, scenario.environment, callers, onStart, (error) => running.thrown(error), reports);
-    const sim = simOf(platform, stage, running, callers, host);
+    const sim = simOf(platform, stage, running, callers, host, scenario.environment);
     const returned: unknown = await stage.parts.program(sim);
     if (driver !== undefined) await driver.run({ sim, checks: running, stage, started }, returned);
     const hasPrevious = [...started.values()].some(({ options: given }) => 'previous' in given);
@@ -277,12 +280,20 @@ export function simulationOf({ owner, name, options, program, driver }: Definiti
   return scenario;
 }
 
-function simOf(platform: Platform, stage: Stage<SimulationParts>, checks: Checks, callers: Callers, host: Sim['host']): Sim {
+function simOf(
+  platform: Platform,
+  stage: Stage<SimulationParts>,
+  checks: Checks,
+  callers: Callers,
+  host: Sim['host'],
+  environment: Environment | undefined,
+): Sim {
   const { clock, random, tracer } = platform;
   const { hosts } = stage;
   const begun = clock.monotonicMicros();
   const values = random.fork('values');
   let drawn = 0;
+  let calls: CallsOfRun | undefined;
   return {
     host,
     async rollOut() {
@@ -294,6 +305,7 @@ function simOf(platform: Platform, stage: Stage<SimulationParts>, checks: Checks
     sleep: (ms) => callers.sleep(ms),
     now: () => (clock.monotonicMicros() - begun) / 1_000,
     random: repeatingRandom(random),
+    calls: () => (calls ??= new CallsOfRun(new Judge(stage, checks, environment), random.fork('calls'))).begin(callers.process()),
     draw(arbitrary) {
       const number = String(drawn++);
       const { value, text } = drawValue(arbitrary, values.fork(number), workloadOf(stage).values[number] ?? FIRST_VALUE);

@@ -2,7 +2,7 @@
 import { type Arbitrary, sample, stringify } from 'fast-check';
 import type { Random } from '../core/ports.js';
 
-const SEEDS = 2 ** 31;
+export const VALUE_SEEDS = 2 ** 31;
 
 /** A path of fast-check: which of the first value's simpler values, which of that one's, and so on. */
 export type ValuePath = string;
@@ -19,8 +19,12 @@ export interface DrawnValue<T> {
   readonly text: string;
 }
 
+/** The one value at this path, or none. */
+export const valuesAt = <T>(arbitrary: Arbitrary<T>, seed: number, path: ValuePath): readonly T[] =>
+  sample(arbitrary, { seed, path, numRuns: 1 });
+
 export function drawValue<T>(arbitrary: Arbitrary<T>, random: Random, path: ValuePath): DrawnValue<T> {
-  const values = sample(arbitrary, { seed: random.int(SEEDS), path, numRuns: 1 });
+  const values = valuesAt(arbitrary, random.int(VALUE_SEEDS), path);
   if (values.length === 0) throw new NoSuchValue(`there is no value at path ${path}`);
   const [value] = values as [T];
   return { value, text: stringify(value) };

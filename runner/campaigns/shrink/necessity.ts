@@ -108,11 +108,23 @@ export function partsOf(run: Case, scenario: Scenario): readonly CasePart[] {
     ),
     ...(rollout === undefined ? [] : [{ kind: 'operation', what: `rollout ${describeRollout(rollout)}`, without: onlyCurrent } as const]),
     ...operations,
+    ...generatedCalls(run),
     ...changedKnobs,
     ...buggifyPoints,
     ...world(run, scenario),
   ];
 }
+
+const generatedCalls = (run: Case): readonly CasePart[] =>
+  Object.entries(run.calls ?? {}).flatMap(([caller, plan]) =>
+    plan.calls.map(
+      ({ method }, at): CasePart => ({
+        kind: 'operation',
+        what: `call ${at + 1} of ${caller}: ${method}`,
+        without: { ...run, calls: { ...run.calls, [caller]: { ...plan, calls: plan.calls.toSpliced(at, 1) } } },
+      }),
+    ),
+  );
 
 /** Only the run of a workload turns the numbers of an operation into a node, a key and a function that the test defines. */
 function plannedWords(operation: Operation, all: readonly Operation[]): string {

@@ -7,6 +7,7 @@ import type { Case, FaultDraw, Operation, Workload } from '../../../src/core/run
 import { withoutRound } from '../../../src/core/rounds.js';
 import { modeOf } from '../../../src/core/scenario-mode.js';
 import { isPlainNetwork, PLAIN_QUANTUM_MICROS, plainNetworkOf, withUsualMachines } from '../../cases/plain-world.js';
+import { fewerCalls, fewerCallsWithOtherChanges, simplerCalls } from './call-passes.js';
 import type { Minimiser } from './minimiser.js';
 import { PARTS_IN_DETAIL_MAX, partsOf, withOtherSeeds } from './necessity.js';
 import type { Recording } from './shrinking.js';
@@ -295,6 +296,7 @@ export const COARSE_PASSES: readonly NamedPass[] = [
   ['rollout', simplerRollout],
   ['operations', fewerOperations],
   ['steps of operations', simplerOperations],
+  ['generated calls', fewerCalls],
   ['schedule, time steps and network', plainWorld],
   ['knobs', normalKnobs],
   ['buggify points', fewerBuggifyPoints],
@@ -307,6 +309,8 @@ export const FINE_PASSES: readonly NamedPass[] = [
   ['fault parameters', milderFaults],
   ['numbers in operations', smallerNumbers],
   ['generated values', simplerValues],
+  ['pairs of calls', fewerCallsWithOtherChanges],
+  ['arguments, callbacks and gaps', simplerCalls],
 ];
 
 /** Run when no other pass succeeds, because each part costs one run for each seed. */

@@ -9,8 +9,9 @@ import { COARSE_PASSES, DECISIONS_PASS, FINE_PASSES, type NamedPass, SEEDS_PASS 
 import type { ShrinkOptions, Shrunk, Sizes } from './shrinking.js';
 
 /** Resolves to the smallest case found, also when it is interrupted. That is the original case when nothing can be left out. */
-export async function shrink(from: Case, verdict: CaseVerdict, options: ShrinkOptions): Promise<Shrunk> {
+export async function shrink(given: Case, verdict: CaseVerdict, options: ShrinkOptions): Promise<Shrunk> {
   const { pool, scenario, faults, bounds, signal, onStep } = options;
+  const from = { ...given, ...(verdict.calls && { calls: verdict.calls }) };
   const opens = (run: Case): boolean => whyRefused(run, scenario, faults) === undefined;
   // `replay` must open the result. A case that it would refuse already can still become smaller.
   const isValid = opens(from) ? opens : undefined;
@@ -51,9 +52,12 @@ export async function shrink(from: Case, verdict: CaseVerdict, options: ShrinkOp
   };
 }
 
-function sizesOf({ workload, faults, knobs, choices = {}, strategy, chaosMicros }: Case, { knobs: ranges = {} }: Scenario): Sizes {
+function sizesOf(
+  { workload, faults, knobs, choices = {}, strategy, chaosMicros, calls = {} }: Case,
+  { knobs: ranges = {} }: Scenario,
+): Sizes {
   return {
-    operations: workload.operations.length,
+    operations: workload.operations.length + Object.values(calls).flatMap((plan) => plan.calls).length,
     faults: faults.length,
     nodes: workload.nodes,
     clients: workload.clients,

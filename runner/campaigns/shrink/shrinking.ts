@@ -32,6 +32,7 @@ export interface Bounds {
 
 /** How large a case is. */
 export interface Sizes {
+  /** Including generated calls. */
   readonly operations: number;
   readonly faults: number;
   readonly nodes: number;

@@ -182,7 +182,13 @@ async function saveRecorded(path: string, saved: SavedCase, outcome: CaseOutcome
   const { run, trace, completed } = outcome;
   if (!completed || (!isSame(outcome, saved) && run.serverAnswers === undefined)) return;
   const expected = isSame(outcome, saved) ? saved.expected : expectedOf(verdictOf(run));
-  await writeCaseFile(path, { ...saved, expected, ...recordedPartsOf(run, logOf(trace)) });
+  const { calls } = run.case;
+  await writeCaseFile(path, {
+    ...saved,
+    case: { ...saved.case, ...(calls && { calls }) },
+    expected,
+    ...recordedPartsOf(run, logOf(trace)),
+  });
 }
 
 /** Runs the case again with a trace. Adds its log to the case file, and writes its report. */

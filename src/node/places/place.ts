@@ -28,7 +28,7 @@ function usersFile(address: string): SourceFile | undefined {
   return files.get(address);
 }
 
-function placeOfLines(lines: readonly string[], message: string | undefined): FailurePlace | undefined {
+function placeOfLines(lines: readonly string[], message: string | undefined, isGenerated: boolean): FailurePlace | undefined {
   const frames = lines.flatMap((text, at) => {
     const [, , address, line, column] = FRAME.exec(text) ?? [];
     const [, element = -1] = AWAITED_ELEMENT.exec(lines[at - 1] ?? '') ?? [];
@@ -40,22 +40,28 @@ function placeOfLines(lines: readonly string[], message: string | undefined): Fa
   if (check === undefined) return undefined;
   const origin = message === undefined ? undefined : check.file.originOf(message, check.node);
   const written = message === undefined ? [] : [origin ?? [], frames.flatMap(({ node }) => messageIn(node, message) ?? [])].flat();
+  // A helper that gets its message from its caller stands for several checks.
+  const stating = Math.max(0, message === undefined ? 0 : frames.findIndex(({ node }) => messageIn(node, message) !== undefined));
   // The depth of a recursion makes no other place.
-  const names = new Set(frames.map(({ file, node }) => file.nameOf(node, node === check.node)));
+  const names = new Set(
+    frames.slice(0, isGenerated ? stating + 1 : undefined).map(({ file, node }) => file.nameOf(node, node === check.node)),
+  );
   return {
     id: shortDigest([origin && check.file.nameOf(origin, true), ...names]),
     lines: [...new Set(frames.map(({ line }) => line))],
-    ...(message !== undefined && (written.length === 0 ? { isVague: true } : { wording: written.map(wordingOf).join(' ') })),
+    ...(message !== undefined &&
+      !isGenerated &&
+      (written.length === 0 ? { isVague: true } : { wording: written.map(wordingOf).join(' ') })),
   };
 }
 
 /** See `Environment.placeOf`. */
-export function placeOf(error: Pick<Error, 'stack'>, message?: string): FailurePlace | undefined {
+export function placeOf(error: Pick<Error, 'stack'>, message?: string, isGenerated = false): FailurePlace | undefined {
   return loading(() => {
     const lines = withRealPaths(String(error.stack)).match(/(?<=^\s+)at .*/gm) ?? [];
-    const key = JSON.stringify([lines, message]);
+    const key = JSON.stringify([lines, message, isGenerated]);
     if (places.size >= PLACES_KEPT_MAX) places.clear();
-    if (!places.has(key)) places.set(key, placeOfLines(lines, message));
+    if (!places.has(key)) places.set(key, placeOfLines(lines, message, isGenerated));
     return places.get(key);
   });
 }

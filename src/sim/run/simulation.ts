@@ -28,6 +28,7 @@ import { type Ending, Kernel } from '../kernel/kernel.js';
 import { Machine, type MachineOptions } from '../hosts/machine.js';
 import { Network } from '../network/network.js';
 import { askedCheck, askedFaults, askedTargets, noteAsked } from './asked.js';
+import { KeptCalls } from './kept-calls.js';
 import { LateTurn } from './late-turn.js';
 import { Phases, phaseControl } from './phases.js';
 import { randomOf, redrawnRandomOf } from '../random.js';
@@ -87,6 +88,7 @@ export class Simulation<Parts> {
   readonly #caveats = new Map<string, Caveat>();
   readonly #asked = new Map<string, Asked>();
   readonly #late: LateTurn;
+  readonly #calls: KeptCalls;
   readonly #output = new OutputHash();
   readonly #realServers = new ServersOfRun(() => this.#kernel.stop());
   readonly #counts = new Map<string, number>();
@@ -154,6 +156,7 @@ export class Simulation<Parts> {
     this.#late = new LateTurn(this.#kernel, run, (caveat) => {
       if (!this.#caveats.has(caveat.id)) this.#caveats.set(caveat.id, caveat);
     });
+    this.#calls = new KeptCalls(this.#kernel, run, options.learning !== undefined);
     this.#calendar = new SimCalendar(this.#kernel);
     this.#network = new Network(this.#kernel, run.network, scenario.topicOf?.bind(scenario));
     // V8 allocates a function literal that is assigned to a property among the old objects, where it would keep the run alive.
@@ -218,6 +221,7 @@ export class Simulation<Parts> {
       knobs: run.knobs,
       parts: options.parts ?? scenario.parts,
       hosts: this.#hosts,
+      calls: this.#calls,
       ...(this.#mode.serversStartedBy === 'simulator' && {
         servers: {
           get: (node) => this.#hosts.handleOfServer(node),
@@ -553,7 +557,7 @@ export class Simulation<Parts> {
     for (const [id, text] of this.#invariants.judged())
       this.#judged(id, text === undefined ? undefined : { id: `never-checked/${id}`, text });
     return resultOf({
-      run: this.#plan.changesCase ? { ...this.#case, faults: this.#plan.awake() } : this.#case,
+      run: this.#calls.addTo(this.#plan.changesCase ? { ...this.#case, faults: this.#plan.awake() } : this.#case),
       withinBudget: this.#withinBudget,
       ended: this.#verdict,
       pending,

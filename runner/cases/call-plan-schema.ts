@@ -1,0 +1,20 @@
+/** The generated calls in a case file. */
+import { z } from 'zod';
+import { SHORT_DELAYS } from '../../src/core/call-plan.js';
+
+const DELAY = z.union([z.enum(SHORT_DELAYS), z.int().min(1)]);
+const GAP = z.union([DELAY, z.literal('callback')]);
+
+const ARGUMENT = z.discriminatedUnion('kind', [
+  z.strictObject({ kind: z.literal('id') }),
+  z.strictObject({ kind: z.literal('signal'), aborts: z.union([z.enum(['never', 'before']), GAP]) }),
+  z.strictObject({ kind: z.literal('handle'), nth: z.int().min(0) }),
+  z.strictObject({ kind: z.literal('value'), seed: z.int(), path: z.string().regex(/^\d+(?::\d+)*$/) }),
+]);
+
+export const CALL_PLAN = z.strictObject({
+  options: z.record(z.string(), z.int().min(0)),
+  calls: z.array(z.strictObject({ gap: GAP, method: z.string(), args: z.array(ARGUMENT) })),
+  closeGap: GAP,
+  callbacks: z.record(z.string(), z.array(z.strictObject({ takes: DELAY, fails: z.boolean() }))),
+});

@@ -1,0 +1,116 @@
+/** The checks that come with generated calls, and their events. Nothing here throws, since the code under test could catch that. */
+import type { CallEvent } from '../../core/call-events.js';
+import { PLAN_FITS } from '../../core/call-plan.js';
+import type { Environment } from '../../core/environment.js';
+import type { Asked } from '../../core/run.js';
+import type { Stage } from '../../core/scenario.js';
+import { UsageError } from '../../core/usage-error.js';
+import { type Checks, isAssertion } from '../running-checks.js';
+
+const STATEMENTS = {
+  'calls/settle': 'every call settles',
+  'calls/limit': 'a callback stays within its limit',
+  'calls/close': 'no callback runs after close',
+  'calls/error': 'no call fails with a programming error',
+  [PLAN_FITS]: 'the calls of the case fit the test',
+} as const;
+
+type CallCheck = keyof typeof STATEMENTS;
+
+/** By their names, since a test runner may give a test classes of its own. */
+const MISTAKES: readonly unknown[] = ['TypeError', 'RangeError', 'ReferenceError'];
+
+/** `fetch` reports a failure of the network as a TypeError with a cause. */
+function isMistake(error: unknown): error is Error {
+  const { name, cause } = Object(error) as Partial<Error>;
+  return error instanceof UsageError || (MISTAKES.includes(name) && cause === undefined);
+}
+
+/** How a call of a method or of a callback has ended. */
+export interface Outcome {
+  readonly isFailed: boolean;
+  /** The result or the error. */
+  readonly value: unknown;
+}
+
+export const isThenable = (value: unknown): value is PromiseLike<unknown> =>
+  typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function';
+
+/** Calls `ended` at once, unless the work returns a promise. */
+export function attempt(work: () => unknown, ended: (outcome: Outcome) => void): void {
+  let returned: unknown;
+  try {
+    returned = work();
+  } catch (error) {
+    return ended({ isFailed: true, value: error });
+  }
+  if (!isThenable(returned)) return ended({ isFailed: false, value: returned });
+  returned.then(
+    (value) => ended({ isFailed: false, value }),
+    (error: unknown) => ended({ isFailed: true, value: error }),
+  );
+}
+
+/** A stack would show how the generator got here, and so make one failure look like several. */
+export const withoutStack = <E extends Error>(error: E): E => Object.assign(error, { stack: `${error.name}: ${error.message}` });
+
+export class Judge {
+  readonly stage: Stage<unknown>;
+  readonly #checks: Checks;
+  readonly #environment: Environment | undefined;
+
+  constructor(stage: Stage<unknown>, checks: Checks, environment: Environment | undefined) {
+    this.stage = stage;
+    this.#checks = checks;
+    this.#environment = environment;
+  }
+
+  /** @param shown is called only in a run that is recorded. */
+  emit(event: CallEvent, shown?: () => string): void {
+    this.stage.calls.emit(event, shown);
+  }
+
+  show(value: unknown): string {
+    return this.#environment?.show?.(value) ?? typeof value;
+  }
+
+  /** @param finding tells the failures of one check apart, such as the name of the method. */
+  check(check: CallCheck, finding: string, problem: string | false): void {
+    if (problem === false) this.stage.held(check, 1);
+    else this.#checks.found(check, STATEMENTS[check], problem, { finding });
+  }
+
+  /** What happens after the test has returned is hardly checked, so it does not count. */
+  asked(asked: Asked): void {
+    if (!this.#checks.hasEnded) this.stage.asked(asked);
+  }
+
+  /** The case names something that the test does not have. */
+  unfit(why: string): undefined {
+    this.check(PLAN_FITS, 'unfit', `the case no longer fits: ${why}. Undo that change, or save a new case.`);
+  }
+
+  /** A method or a callback has failed, which it may do with most errors. */
+  failed(name: string, error: unknown): void {
+    if (this.#isAssertion(error) || isMistake(error)) this.broke(name, error);
+  }
+
+  /** Code of the test that only makes checks has thrown. */
+  broke(name: string, error: unknown): void {
+    if (this.#isAssertion(error)) return this.#checks.thrown(error);
+    // The messages of the engine differ between versions of Node, so they stay out of the trace.
+    const seen = `${name} fails with ${this.show(error)}. If that error is expected, catch it.`;
+    const finding = `${name} ${String((Object(error) as Partial<Error>).name)}`;
+    this.#checks.found(
+      'calls/error',
+      STATEMENTS['calls/error'],
+      `${name} fails`,
+      { finding, seen },
+      error instanceof Error ? error : undefined,
+    );
+  }
+
+  #isAssertion(error: unknown): error is Error {
+    return isAssertion(error) || this.#environment?.assertionOf?.(error) !== undefined;
+  }
+}
