@@ -2,17 +2,20 @@
 import type { DrillStep, FailedAssertion, Run, Violation } from '../src/core/run.js';
 import { isOfSimulation } from '../src/core/scenario-mode.js';
 import { plainFinding } from './keyed-operations.js';
-import { printable } from './text.js';
+import { printable, printableLines } from './text.js';
 
 const NOT_LINEARIZABLE = 'Violated: linearizability. A client got a result that no order of the operations can explain.';
 
-export function headlineOf({ violations, reason, verdict, assertion, case: run }: Run): string {
+const firstLine = (text: string): string => printableLines(text).split('\n')[0] ?? '';
+
+export function headlineOf({ violations, reason, verdict, assertion, isUnhandledRejection, case: run }: Run): string {
   const [violation] = violations;
   // The statement of a simulation's history only names what the search has not found.
   if (violation?.invariant === 'linearizability' && violation.history?.stuck !== undefined && isOfSimulation(run)) return NOT_LINEARIZABLE;
   if (violation !== undefined) return violationHeadline(violation);
   if (assertion !== undefined) return printable(`An assertion failed in ${assertion.host}: ${assertion.summary}`);
-  return printable((reason ?? verdict).split('\n')[0] ?? '');
+  const text = firstLine(reason ?? verdict);
+  return isUnhandledRejection === true ? text.replace(' crashed: ', ' crashed on an unhandled rejection: ') : text;
 }
 
 /** The verdict of a failed assertion is `crash`, which would mislead a reader. */
@@ -26,7 +29,7 @@ export const assertionIn = ({ violations: [first], assertion }: Run): FailedAsse
 /** The first sentence of the statement, up to a colon: what follows explains it. */
 function violationHeadline({ invariant, statement, seen, assertion, sentence: ofSpec }: Violation): string {
   if (ofSpec !== undefined) return printable(`${ofSpec.replace(/^[a-z]+\b/, (word) => word.charAt(0).toUpperCase() + word.slice(1))}.`);
-  if (invariant === 'assert') return printable(assertion?.summary ?? seen);
+  if (invariant === 'assert') return firstLine(assertion?.summary ?? seen);
   const [sentence = ''] = statement.split(/[:.]\s/);
   return `Violated: ${printable(sentence.replace(/\.$/, ''))}.`;
 }

@@ -4,7 +4,7 @@ import { describing, meaningOf } from '../src/core/event-descriptions.js';
 import { type TraceEvent, WORLD_SENTENCES } from '../src/core/trace.js';
 import { maskedInEvent } from './credentials.js';
 import { plainFinding, plainOperations } from './keyed-operations.js';
-import { fieldsOf, printable } from './text.js';
+import { fieldsOf, printableLines } from './text.js';
 
 const WORLD_EVENTS = describing(WORLD_SENTENCES);
 
@@ -12,8 +12,14 @@ const ERROR_LENGTH_MAX = 1_000;
 const ERROR_BEGINNING = 40;
 const FILES_MAX = 3;
 
-/** Text of a program for a report. */
-export const shownText = (text: string): string => printable(maskedInEvent(text));
+/** Text of a program for a report, with its line ends. */
+export const shownLines = (text: string): string => printableLines(maskedInEvent(text).replace(/(?:\r?\n)+$/, ''));
+
+/** Where a report has only one line, a line end is written as in source code. */
+const onOneLine = (lines: string): string => lines.replaceAll('\n', '\\n');
+
+/** Text of a program for one line of a report. */
+export const shownText = (text: string): string => onOneLine(shownLines(text));
 
 /** An event of HTTP, SQL or Redis in the words of its protocol. */
 function protocolWords({ body, observed, meaning }: TraceEvent): string | undefined {
@@ -35,7 +41,7 @@ const worldWords = ({ body, node }: TraceEvent): string | undefined =>
   body.type === 'skip' && node !== '' ? undefined : meaningOf(WORLD_EVENTS, body)?.sentence;
 
 /** What an event says, without its time and node. */
-export function plainWords(event: TraceEvent): string {
+export function plainLines(event: TraceEvent): string {
   const { body, text, words, meaning } = event;
   if (text !== undefined) return shownText(`prints ${text.split('\n')[0] ?? ''}`);
   const sentence =
@@ -45,8 +51,11 @@ export function plainWords(event: TraceEvent): string {
     meaning?.sentence ??
     withPaths(worldWords(event), event) ??
     `${body.type} ${fieldsOf(body, ['type'])}`.trimEnd();
-  return shownText(withPlainOperations(withError(sentence, event), event));
+  return shownLines(withPlainOperations(withError(sentence, event), event));
 }
+
+/** The same on one line. */
+export const plainWords = (event: TraceEvent): string => onOneLine(plainLines(event));
 
 /** Adds the new path of a rename, or the files that a crash has found unsynced. */
 function withPaths(sentence: string | undefined, { body, details }: TraceEvent): string | undefined {
@@ -67,7 +76,7 @@ export function withError(sentence: string, { body, details }: TraceEvent): stri
   const error = details?.['error'];
   if (typeof error !== 'string' || sentence.includes(error)) return sentence;
   const short = error.length > ERROR_LENGTH_MAX ? `${error.slice(0, ERROR_LENGTH_MAX)}...` : error;
-  if (body.type === 'crash') return `throws ${short}`;
+  if (body.type === 'crash') return `${details?.['isUnhandledRejection'] === true ? 'has an unhandled rejection:' : 'throws'} ${short}`;
   const begun = sentence.indexOf(error.slice(0, ERROR_BEGINNING));
   return begun !== -1 && error.startsWith(sentence.slice(begun)) ? sentence.slice(0, begun) + short : `${sentence} (${short})`;
 }

@@ -1,7 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { flagWords, pathWord, powerShellCommand, shellCommand, toolCommand, withoutLocalPaths } from './shell-command.js';
+import { flagWords, pathWord, powerShellCommand, shellCommand, toolCommand } from './shell-command.js';
 import { printable } from './text.js';
 
 const SHELLS = ['sh', 'bash', 'zsh'].filter((shell) => spawnSync(shell, ['-c', ':']).status === 0);
@@ -44,11 +44,6 @@ describe('shellCommand', () => {
   it('has nothing that a report would escape', () => {
     const command = shellCommand(['a\u001b[31m\u202e\r']);
     expect(printable(command)).toBe(command);
-  });
-
-  it('stays quoted without the paths of this machine', () => {
-    const command = toolCommand('replay', "/home/o'b/app/my found/a.json", '/tmp/x y/b c.json', '/tmp/c.json', './d/e.ts');
-    expect(withoutLocalPaths(command, "/home/o'b/app")).toBe(toolCommand('replay', './my found/a.json', 'b c.json', 'c.json', './d/e.ts'));
   });
 
   it('keeps paths and values from being read as flags or seeds', () => {

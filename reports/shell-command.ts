@@ -18,19 +18,25 @@ function quoted(word: string): string {
 /** A command line from which a shell reads exactly these words. A leading `NAME=value` without special characters stays an assignment. */
 export const shellCommand = (words: readonly string[]): string => exact(words.map(quoted).join(' '));
 
-/** The same for PowerShell, which has no assignments for one command. It removes the variables afterwards, or later commands would see them. */
+// PowerShell takes typographic quotes for plain ones.
+const powerShellLiteral = (word: string): string => `'${word.replace(/['\u2018-\u201b]/g, '$&$&')}'`;
+
+/** The same for PowerShell. */
 export function powerShellCommand(words: readonly string[]): string {
-  // PowerShell takes typographic quotes for plain ones.
-  const literal = (word: string): string => `'${word.replace(/['\u2018-\u201b]/g, '$&$&')}'`;
   const start = words.findIndex((word) => !/^\w+=/.test(word));
-  const variables = words.slice(0, start).map((word) => word.split(/=(.*)/s));
-  const command = words.slice(start).map((word) => (/^[\w./-]+$/.test(word) ? word : literal(word)));
-  const statements = [
-    ...variables.map(([name, value = '']) => `$env:${name}=${literal(value)}`),
-    command.join(' '),
-    ...variables.map(([name]) => `$env:${name}=$null`),
-  ];
-  return exact(statements.join('; '));
+  const variables = Object.fromEntries(words.slice(0, start).map((word) => word.split(/=(.*)/s, 2))) as Variables;
+  const command = words.slice(start).map((word) => (/^[\w./-]+$/.test(word) ? word : powerShellLiteral(word)));
+  return withVariables(variables, command.join(' '), true);
+}
+
+export type Variables = Readonly<Record<string, string>>;
+
+/** Sets environment variables for one command. PowerShell has no syntax for that, so they are removed afterwards. */
+export function withVariables(variables: Variables, command: string, isPowerShell: boolean): string {
+  const entries = Object.entries(variables);
+  if (!isPowerShell) return exact([...entries.map(([name, value]) => `${name}=${quoted(value)}`), command].join(' '));
+  const assignments = entries.map(([name, value]) => `$env:${name}=${powerShellLiteral(value)}`);
+  return exact([...assignments, command, ...entries.map(([name]) => `$env:${name}=$null`)].join('; '));
 }
 
 /** A command of this tool, as it is run in a project. */
@@ -43,17 +49,4 @@ export const pathWord = (path: string): string => (/^(?:-|[\da-f]+$)/i.test(path
 export function flagWords(name: string, value: string | undefined): readonly string[] {
   if (value === undefined) return [];
   return value.startsWith('-') ? [`--${name}=${value}`] : [`--${name}`, value];
-}
-
-const WORD = /(?:'[^']*'|"[^"]*"|\\.|[^\s'"\\])+/g;
-const DIRECTORIES = /^('?)(?:[A-Za-z]:)?[\\/].*(?:\/|\\(?!'))(?=.)/s;
-
-/** The command for readers on other machines. An absolute path becomes relative if it is below `directory`, and else the name of its file. */
-export function withoutLocalPaths(command: string, directory: string): string {
-  const below = `${directory.replaceAll("'", "'\\''")}/`;
-  const portable = command.replace(WORD, (word) => {
-    const quote = word.startsWith("'") ? "'" : '';
-    return word.startsWith(below, quote.length) ? `${quote}./${word.slice(quote.length + below.length)}` : word.replace(DIRECTORIES, '$1');
-  });
-  return exact(portable);
 }

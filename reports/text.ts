@@ -59,7 +59,7 @@ export function printable(text: string): string {
 }
 
 /** `printable` for text of several lines. */
-export const printableLines = (text: string): string => text.split(/\r?\n/).map(printable).join('\n');
+export const printableLines = (text: string): string => masked(text).split(/\r?\n/).map(printable).join('\n');
 
 /** Plain data with `printable` keys and texts. */
 export const printableData = <T>(value: T): T => mapStrings(value, printable);

@@ -1,24 +1,21 @@
-/**
- * Bundles what runs in the page of a failure: its script, its style, and the simulator with Kelpie's scenarios. A page contains them, so each
- * is one text.
- */
+/** Bundles the scripts and the style of pages. A page contains them, so each is one file. */
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { bundleWithNotices } from './bundle-notices.js';
 
-/** @param {string} root folder of the sources. @param {string} out folder of the build, in which everything is compiled already. */
+/** @param {string} root directory of the sources. @param {string} out directory of the build. */
 export async function buildPage(root, out) {
-  const { PAGE_BUILD } = await import(pathToFileURL(join(out, 'runner', 'pages', 'page-build.js')).href);
-  const page = join(root, 'reports', 'page');
+  const browser = join(root, 'reports', 'page', 'browser');
   await bundleWithNotices({
     absWorkingDir: root,
-    entryPoints: {
-      page: join(page, 'browser', 'main.ts'),
-      style: join(page, 'browser', 'style.css'),
-      simulator: join(root, 'runner', 'pages', 'simulator', 'kelpie-simulator.ts'),
-    },
+    entryPoints: { page: join(browser, 'main.ts'), storm: join(browser, 'storm.ts'), style: join(browser, 'style.css') },
     outdir: join(out, 'reports', 'page', 'assets'),
-    ...PAGE_BUILD,
+    bundle: true,
+    platform: 'browser',
+    format: 'iife',
+    target: 'es2022',
+    minify: true,
+    charset: 'utf8',
+    legalComments: 'none',
     logLevel: 'warning',
   });
 }

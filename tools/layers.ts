@@ -9,7 +9,7 @@ export interface Layer {
   readonly imports: readonly string[];
   /** Of these it may import only types. */
   readonly types?: readonly string[];
-  /** Behaves alike everywhere, browsers included: no `node:` module, and no time, randomness or locale of the machine. */
+  /** Behaves alike on every machine: no `node:` module, and no time, randomness or locale of the machine. */
   readonly isPure?: true;
 }
 
@@ -97,9 +97,6 @@ export const LAYERS: readonly Layer[] = [
   { path: 'runner/entries/', imports: EVERYTHING },
   { path: 'runner/real-node/', imports: EVERYTHING },
   { path: 'runner/kelpie-node.ts', imports: EVERYTHING },
-  // Entries for pages, which have the library without Node.
-  { path: 'runner/pages/simulator/library.ts', imports: [...FRAMEWORK, RUNNER] },
-  { path: 'runner/pages/simulator/kelpie-simulator.ts', imports: EVERYTHING },
   { path: 'tools/', imports: EVERYTHING },
   { path: 'bench/', imports: [...EVERYTHING, 'src/fixtures/'] },
   // They import the package by its name, as a user does.

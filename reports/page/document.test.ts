@@ -8,7 +8,6 @@ test('the policy allows exactly the style and the script of the page', () => {
   const hash = (text: string): string => escaped(`'sha256-${createHash('sha256').update(text).digest('base64')}'`);
   expect(html).toContain(`style-src ${hash('a{}')}; script-src ${hash('x()')};`);
   expect(html).not.toContain('unsafe');
-  expect(html).not.toContain('worker-src');
   expect(htmlOf({ title: 'T', body: '', style: '' })).toContain(escaped("script-src 'none'"));
 });
 

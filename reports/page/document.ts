@@ -3,7 +3,7 @@
  * program under test, and nothing of that may ever run.
  */
 import { createHash } from 'node:crypto';
-import { gzipSync } from 'node:zlib';
+import { gunzipSync, gzipSync } from 'node:zlib';
 
 export interface PageDocument {
   readonly title: string;
@@ -13,9 +13,10 @@ export interface PageDocument {
   readonly script?: string;
   /** Texts for the script, by the id of their element. They are compressed. */
   readonly data?: Readonly<Record<string, string>>;
-  /** Whether the script starts a worker of its own. */
-  readonly startsWorker?: boolean;
 }
+
+/** The id of the `data` that is the case file of the run. */
+export const CASE_IN_PAGE = 'case-file';
 
 const ENTITIES: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;', "'": '&#39;' };
 
@@ -24,12 +25,11 @@ export const escaped = (text: string): string => text.replace(/[&<>"']/g, (chara
 
 const sourceHash = (text: string): string => `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
 
-function policyOf({ style, script, startsWorker = false }: PageDocument): string {
+function policyOf({ style, script }: PageDocument): string {
   return [
     "default-src 'none'",
     `style-src ${sourceHash(style)}`,
     `script-src ${script === undefined ? "'none'" : sourceHash(script)}`,
-    ...(startsWorker ? ['worker-src blob:'] : []),
     "base-uri 'none'",
     "form-action 'none'",
   ].join('; ');
@@ -56,11 +56,17 @@ export function htmlOf(page: PageDocument): string {
     '<body>',
     body,
     ...Object.entries(data).map(
-      ([id, text]) => `<script type="application/octet-stream" id="${id}">${gzipSync(text, { level: 9 }).toString('base64')}</script>`,
+      ([id, text]) => `<script type="application/octet-stream" id="${id}">${gzipSync(text).toString('base64')}</script>`,
     ),
     ...(script === undefined ? [] : [`<script>${script}</script>`]),
     '</body>',
     '</html>',
     '',
   ].join('\n');
+}
+
+/** One of the `data` of a page; undefined if it has none with this id. Throws for data that is damaged. */
+export function dataIn(html: string, id: string): string | undefined {
+  const packed = new RegExp(`^<script type="application/octet-stream" id="${id}">([^<]*)<`, 'm').exec(html)?.[1];
+  return packed === undefined ? undefined : gunzipSync(Buffer.from(packed, 'base64')).toString();
 }

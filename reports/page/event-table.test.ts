@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { arrowsBetween, causesOf, effectsOf } from './causes-shown.js';
-import { EventTable, encodeEvents } from './event-table.js';
+import { encodeEvents } from './event-columns.js';
+import { EventTable } from './event-table.js';
 
 type Row = readonly [at: number, node: string, type: string, cause: number, fields?: Readonly<Record<string, string | number>>];
 const traceOf = (...rows: readonly Row[]): readonly TraceEvent[] =>

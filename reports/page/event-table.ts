@@ -3,13 +3,9 @@
  * events in a moment because it parses only the fields that somebody looks at.
  */
 import type { TraceValue } from '../../src/core/ports.js';
-import { MASK } from '../../src/core/secrets/known-secrets.js';
-import type { TraceEvent } from '../../src/core/trace.js';
-import { isSecretName, maskedInEvent } from '../credentials.js';
-import { plainWords } from '../plain-events.js';
 
 /** Strings that many events share are stored once, and each event has their position. */
-interface Columns {
+export interface Columns {
   readonly hosts: readonly string[];
   readonly types: readonly string[];
   readonly sentences: readonly string[];
@@ -42,51 +38,6 @@ export interface PageEvent {
 /** Packets are many, and what they bring shows in the events of the receiver. */
 const PACKETS: ReadonlySet<string> = new Set(['send', 'deliver', 'lose']);
 export const isPacket = ({ type }: PageEvent): boolean => PACKETS.has(type);
-
-/** Gives each different string a number, in the order of appearance. */
-class Dictionary {
-  readonly strings: string[] = [];
-  readonly #numbers = new Map<string, number>();
-
-  numberOf(text: string): number {
-    const known = this.#numbers.get(text);
-    if (known !== undefined) return known;
-    this.#numbers.set(text, this.strings.length);
-    return this.strings.push(text) - 1;
-  }
-}
-
-/** The trace as lines of text: the columns first, then the fields of each event. */
-export function encodeEvents(trace: readonly TraceEvent[]): readonly string[] {
-  const [hosts, types, sentences] = [new Dictionary(), new Dictionary(), new Dictionary()];
-  let before = 0;
-  const rows = trace.map((event) => {
-    const since = event.at - before;
-    before = event.at;
-    return { event, since };
-  });
-  const columns: Columns = {
-    at: rows.map(({ since }) => since),
-    host: trace.map(({ node }) => hosts.numberOf(node)),
-    incarnation: trace.map(({ incarnation }) => incarnation),
-    cause: trace.map(({ index, cause }) => (cause < 0 ? 0 : index - cause)),
-    type: trace.map(({ body, observed }) =>
-      types.numberOf(body.type === 'send' && (observed?.result ?? observed?.messages) !== undefined ? 'response' : body.type),
-    ),
-    sentence: trace.map((event) => sentences.numberOf(plainWords(event))),
-    hosts: hosts.strings,
-    types: types.strings,
-    sentences: sentences.strings,
-  };
-  const fieldsOf = ({ body, details, source, text, observed }: TraceEvent): string => {
-    const { type: _, ...fields } = body;
-    const all = { ...fields, ...details, text, response: observed?.result, headers: observed?.headers, source };
-    return JSON.stringify(all, (name, value: unknown) =>
-      typeof value === 'string' ? (isSecretName(name) ? MASK : maskedInEvent(value)) : value,
-    );
-  };
-  return [JSON.stringify(columns), ...trace.map(fieldsOf)];
-}
 
 export class EventTable {
   readonly length: number;
@@ -136,19 +87,26 @@ export class EventTable {
     return JSON.parse(this.#fields[index] ?? '{}') as EventFields;
   }
 
-  /** The fields as JSON text, to search in. */
-  textOf(index: number): string {
-    return this.#fields[index] ?? '';
-  }
-
   /** The events that name this one as their cause. */
   effectsOf(index: number): readonly number[] {
     this.#effects ??= this.#invertCauses();
     return this.#effects.get(index) ?? [];
   }
 
-  /** The index of the event nearest to a moment of the run. */
-  nearest(micros: number): number {
+  /** The index of the event nearest to a moment of the run. With a host, it is one of that host, and no packet. */
+  nearest(micros: number, host?: string): number {
+    const any = this.#nearestOfAll(micros);
+    if (host === undefined) return any;
+    const own = (from: number, step: number): readonly PageEvent[] => {
+      for (let event = this.get(from); event !== undefined; event = this.get(event.index + step))
+        if (event.host === host && !isPacket(event)) return [event];
+      return [];
+    };
+    const [nearest] = [...own(any, -1), ...own(any, 1)].sort((a, b) => Math.abs(a.at - micros) - Math.abs(b.at - micros));
+    return nearest?.index ?? any;
+  }
+
+  #nearestOfAll(micros: number): number {
     let [low, high] = [0, this.length - 1];
     while (low < high) {
       const middle = (low + high) >> 1;

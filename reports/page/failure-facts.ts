@@ -3,29 +3,38 @@ import type { Micros, NodeId } from '../../src/core/ports.js';
 import { roundAt, withinRound } from '../../src/core/rounds.js';
 import type { FaultDraw, Run, Violation } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
+import { callLines } from '../calls.js';
+import { drawSentences } from '../draws.js';
 import type { Explanation } from '../explanation.js';
 import { faultsSentence, turningEvent, turningSentence } from '../explanation-text.js';
-import { seenText } from '../headline.js';
+import { hasFired } from '../fault-starts.js';
+import { assertionIn, seenText, stepText } from '../headline.js';
+import { furtherLines } from '../plain-log.js';
 import { wordsOf } from '../story/happenings.js';
-import { clockTime, counted, describeFault, describeNetwork, describeStrategy, duration, printable } from '../text.js';
-import type { FaultFacts, PageFacts, Rerun, Setting, TurningPoint } from './page-facts.js';
+import { clockTime, counted, describeFault, describeNetwork, describeStrategy, duration, printable, printableLines } from '../text.js';
+import type { FaultFacts, PageFacts, Setting, TurningPoint } from './page-facts.js';
 import { spansOf } from './spans.js';
 import { happeningsOf, type RecordedRun, wholeRunOf } from './whole-run.js';
 import { workloadHistoryOf } from './workload-history.js';
 import { upgradeSentence, versionsSentence } from '../versions-text.js';
 import { type Origin, originText } from '../origin.js';
+import { isOfSimulation } from '../../src/core/scenario-mode.js';
+import type { PageCommands } from './page-commands.js';
 
 export interface Failure extends RecordedRun {
   readonly explanation: Explanation;
-  /** The command that runs the case again. */
-  readonly reproduce: string;
-  readonly shrink?: string;
-  /** Absent for a run that the page itself has made. */
-  readonly origin?: Origin;
+  readonly commands: PageCommands;
+  /** Whether the case is what its seed generates, or else where it comes from. */
+  readonly caseKind: 'seed' | 'shrunk' | 'saved';
+  readonly origin: Origin;
+  /** The working directory. Frames of a stack are shown relative to it. */
+  readonly directory: string;
   /** The normal value of each knob of the scenario. */
   readonly normalKnobs: Readonly<Record<string, number>>;
-  readonly rerun: Rerun;
 }
+
+/** The log has the earlier ones. */
+const CALL_EFFECTS_MAX = 300;
 
 const KINDS: Readonly<Record<Run['verdict'], string>> = {
   pass: 'No failure',
@@ -42,25 +51,34 @@ export function factsOf(failure: Failure): PageFacts {
   const { run, trace, explanation, normalKnobs } = failure;
   const [violation] = run.violations;
   const last = explanation.events.find((index) => index === violation?.event) ?? explanation.events.at(-1) ?? violation?.event ?? -1;
-  const endMicros = trace[last]?.at ?? run.simMicros;
+  const isShown = violation !== undefined || trace[last]?.body.type === 'crash';
+  const failureMicros = violation?.atMicros ?? (isShown ? trace[last]?.at : undefined) ?? run.simMicros;
   const subject = run.verdict === 'pass' ? undefined : subjectOf(trace, last);
   const turningPoint = turningPointOf(explanation, trace);
   const versions = versionsSentence(run);
   const needs = [faultsSentence(explanation), versions && `versions of ${versions}`, upgradeSentence(explanation)].flatMap(
     (text) => text ?? [],
   );
-  const faults = faultsOf(failure, endMicros);
+  const faults = faultsOf(failure, failureMicros);
   const workload = workloadHistoryOf(run, trace, () => (failure.overview ?? happeningsOf(run, trace)).faults, explanation.events);
   return {
     hosts: failingHosts(run, trace),
     ...(workload && { workload }),
-    kind: run.assertion !== undefined ? 'Failed assertion' : KINDS[run.verdict],
+    kind: run.assertion !== undefined || violation?.invariant === 'assert' ? 'Failed assertion' : KINDS[run.verdict],
     headline: headlineOf(run, explanation),
+    message: messageOf(failure),
+    hasDiff: assertionIn(run) !== undefined,
+    remarks: remarksOf(failure),
+    calls: callLines(run, trace)
+      .filter(({ isEffect }, nth, all) => !isEffect || nth >= all.length - CALL_EFFECTS_MAX)
+      .map(({ index, isEffect }) => ({ index, isEffect })),
     ...expectationOf(run),
-    where: whereOf(violation, endMicros),
+    where: whereOf(violation, failureMicros),
+    ...(run.verdict !== 'pass' && { failureMicros }),
+    endMicros: Math.max(run.simMicros, trace.at(-1)?.at ?? 0),
     pending: run.pending.map(printable),
     witnesses: violation?.witnesses ?? [],
-    isShown: violation !== undefined || trace[last]?.body.type === 'crash',
+    isShown,
     ...(turningPoint === undefined ? {} : { turningPoint }),
     ...(needs.length === 0 ? {} : { faultsNeeded: needs.map(sentence).join(' ') }),
     last,
@@ -75,20 +93,56 @@ export function factsOf(failure: Failure): PageFacts {
     ].map(printable),
     spans: spansOf(trace, subject),
     faults,
-    laterFaults: run.case.faults.length - faults.length,
+    laterFaults: run.case.faults.map(({ label }) => label).filter((label) => !faults.some((fault) => fault.label === label)),
     // A flat curve says nothing.
     likelihood: turningPoint === undefined ? [] : (explanation.likelihood?.points ?? []),
     ...(violation?.history === undefined ? {} : { history: violation.history }),
-    settings: [...settingsOf(run), ...(failure.origin === undefined ? [] : [{ name: 'version', value: originText(failure.origin) }])],
-    changedKnobs: changedKnobs(run, normalKnobs),
+    settings: settingsOf(failure),
+    knobs: knobsOf(run, normalKnobs),
     verdict: run.verdict,
-    ...(violation === undefined ? {} : { invariant: violation.invariant }),
-    traceHash: run.traceHash,
-    commands: { again: failure.reproduce, ...(failure.shrink === undefined ? {} : { shrink: failure.shrink }) },
-    case: run.case,
-    normalKnobs,
-    rerun: failure.rerun,
+    about: aboutOf(failure),
+    hasOwnHosts: isOfSimulation(run.case),
+    commands: failure.commands,
   };
+}
+
+function aboutOf({ run: { scenario, seed, case: run }, caseKind }: Failure): readonly string[] {
+  const ofCase = { seed: `seed ${seed}`, shrunk: `the shrunk case of seed ${seed}`, saved: `a saved case of seed ${seed}` };
+  return [
+    `scenario ${scenario}`,
+    ofCase[caseKind],
+    ...(run.bug === undefined ? [] : [`with the known bug ${run.bug}`]),
+    ...(run.disabled === undefined ? [] : [`without ${run.disabled.join(', ')}`]),
+  ];
+}
+
+const FRAME = /^ +at .*(?::\d+\)?|\(.*\))$/;
+
+/** Only frames within the working directory are kept: the others are the simulator's, and would name directories of this machine. */
+function messageOf({ run, directory }: Failure): readonly string[] {
+  const [first = '', ...reason] = (run.reason ?? '').split('\n');
+  const roots = [`file://${encodeURI(directory)}/`, `${directory}/`, `${directory}\\`];
+  const frames = reason
+    .filter((line) => FRAME.test(line) && !line.includes('kelpie-dst/dist/') && !line.includes('node_modules/kelpie-dst/'))
+    .flatMap((line) => {
+      const root = roots.find((one) => line.includes(`(${one}`) || line.includes(`at ${one}`));
+      return root === undefined ? [] : line.replace(root, '');
+    });
+  // A stack repeats the message above its frames.
+  const words = reason.filter((line) => !FRAME.test(line) && !first.endsWith(line));
+  const lines = [...(assertionIn(run)?.details ?? [...furtherLines(run), ...new Set(words)]), ...frames];
+  return lines.map(printable);
+}
+
+function remarksOf({ run: { violations }, trace, explanation }: Failure): readonly Setting[] {
+  const draws = drawSentences(explanation.story, trace);
+  const [first] = violations;
+  const others = [...new Set(violations.map(({ invariant }) => invariant))].slice(1);
+  return [
+    ...(first?.step === undefined ? [] : [{ name: 'Step', value: stepText(first.step) }]),
+    ...(others.length === 0 ? [] : [{ name: 'Also violated', value: others.join(', ') }]),
+    ...(draws.length === 0 ? [] : [{ name: 'Generated', value: draws.join('\n') }]),
+  ];
 }
 
 function failingHosts({ violations: [violation], pending: [first = ''], verdict }: Run, trace: readonly TraceEvent[]): readonly NodeId[] {
@@ -103,15 +157,21 @@ function failingHosts({ violations: [violation], pending: [first = ''], verdict 
 function expectationOf({ violations: [violation], pending, reason = '' }: Run): Pick<PageFacts, 'expected' | 'seen'> {
   // The headline of a failed assertion is what was seen.
   if (violation?.invariant === 'assert') return {};
-  if (violation !== undefined) return { expected: printable(violation.expected), seen: printable(seenText(violation)) };
+  if (violation !== undefined)
+    return { expected: printableLines(violation.expected), seen: printableLines(violation.assertion?.summary ?? seenText(violation)) };
   // The reason says how long the run has waited, and then what for.
   const [waited = ''] = reason.split(': ');
   return pending.length === 0 ? {} : { expected: 'everything settles once the faults have ended', seen: printable(waited) };
 }
 
-function headlineOf({ violations: [violation], pending }: Run, { headline }: Explanation): string {
+function headlineOf({ violations: [violation], pending, verdict, assertion }: Run, { headline }: Explanation): string {
   if (violation?.history?.stuck !== undefined && violation.history.isWeak !== true)
     return 'No order of the operations explains every result.';
+  // The simulator numbers its steps otherwise than the page its events, and a delivery that hangs begins as a step of the world.
+  if (verdict === 'hang') return sentence(headline.replace(/ in event \d+,(?: on the world,)?/, ''));
+  // These begin with the user's own text, or with the name of a host.
+  if (violation?.invariant === 'assert' || (violation === undefined && verdict === 'crash'))
+    return printable(assertion?.summary ?? headline);
   // The label before the headline says already that something is violated.
   return sentence(violation === undefined ? (pending[0] ?? headline) : headline.replace(/^Violated: /, ''));
 }
@@ -149,7 +209,6 @@ const hostsOf = ({ params }: FaultDraw): readonly NodeId[] =>
 function faultsOf({ run, trace, explanation }: Failure, endMicros: Micros): readonly FaultFacts[] {
   const starts = trace.filter(({ body }) => body.type === 'phase' && 'phase' in body && body.phase === 'chaos').map(({ at }) => at);
   const startOf = (round: number): Micros => starts[round - 1] ?? (round === 1 ? 0 : Number.POSITIVE_INFINITY);
-  const fired = new Map(run.faults.map((fault) => [fault.id, fault.fired]));
   const { labels, confirmed = [] } = explanation.neededFaults ?? {};
   const beginOf = ({ before, label, params }: FaultDraw): Micros =>
     before === undefined
@@ -158,8 +217,10 @@ function faultsOf({ run, trace, explanation }: Failure, endMicros: Micros): read
   return run.case.faults
     .filter((fault) => beginOf(fault) <= endMicros)
     .map((fault): FaultFacts => {
-      const times = fired.get(fault.id) ?? 0;
-      const isKept = times > 0 && labels?.includes(fault.label);
+      // A run that was terminated has not reported its faults.
+      const hasStruck = run.traceHash === '' ? undefined : hasFired(run.faults, { fault: fault.id, label: fault.label });
+      const isOff = run.case.disabled?.includes(fault.label) === true;
+      const isKept = hasStruck && labels?.includes(fault.label);
       const needed = isKept === true ? confirmed.includes(fault.label) || undefined : isKept;
       const fromMicros = beginOf(fault);
       return {
@@ -169,27 +230,29 @@ function faultsOf({ run, trace, explanation }: Failure, endMicros: Micros): read
         toMicros: fromMicros + fault.params.durationMicros,
         parameters: describeFault(fault),
         ...(needed === undefined ? {} : { needed }),
-        effect: isKept === true && needed === undefined ? 'may only shift the timing' : effectText(times, needed),
+        isOff,
+        effect: isOff ? 'switched off' : effectText(hasStruck, isKept, needed),
       };
     });
 }
 
-function effectText(times: number, needed: boolean | undefined): string {
-  if (times === 0) return 'never struck';
-  if (needed === undefined) return `struck ${counted(times, 'time')}`;
-  return needed ? 'needed, in other schedules too' : 'not needed for this failure';
+function effectText(hasStruck: boolean | undefined, isKept: boolean | undefined, needed: boolean | undefined): string {
+  if (hasStruck === undefined) return 'not known';
+  if (!hasStruck) return 'never struck';
+  if (isKept === undefined) return 'struck';
+  if (!isKept) return 'not needed for this failure';
+  return needed === true ? 'needed, in other schedules too' : 'needed here, but may only shift the timing';
 }
 
-function settingsOf({ case: run }: Run): readonly Setting[] {
-  const { workload } = run;
+function settingsOf({ run: { case: run, traceHash }, trace, origin }: Failure): readonly Setting[] {
+  const { operations } = run.workload;
+  const hosts = [...new Set(trace.map(({ node }) => node))].filter((host) => host !== '');
   return [
     { name: 'Scenario', value: run.scenario },
     { name: 'Seed', value: String(run.seed) },
-    ...(run.bug === undefined ? [] : [{ name: 'Known bug put in', value: run.bug }]),
-    {
-      name: 'World',
-      value: `${counted(workload.nodes, 'server')}, ${counted(workload.clients, 'client')}, ${counted(workload.operations.length, 'operation')}`,
-    },
+    ...(run.bug === undefined ? [] : [{ name: 'Known bug', value: run.bug }]),
+    ...(hosts.length === 0 ? [] : [{ name: 'Hosts', value: hosts.join(', ') }]),
+    ...(operations.length === 0 ? [] : [{ name: 'Workload', value: counted(operations.length, 'operation') }]),
     { name: 'Network', value: describeNetwork(run.network) },
     { name: 'Schedule', value: `${describeStrategy(run.strategy)}; times are multiples of ${duration(run.quantumMicros)}` },
     {
@@ -199,15 +262,17 @@ function settingsOf({ case: run }: Run): readonly Setting[] {
           .map(([point, oneIn]) => `${point} 1 in ${oneIn}`)
           .join(', ') || 'none',
     },
+    { name: 'Version', value: originText(origin) },
+    { name: 'Trace hash', value: traceHash || 'none, since the run did not end' },
   ];
 }
 
 /** `leaseMicros 3 s`: a knob names its unit last. */
 const knobText = (name: string, value: number): string => (name.endsWith('Micros') ? duration(value) : String(value));
 
-function changedKnobs({ case: { knobs } }: Run, normal: Readonly<Record<string, number>>): readonly Setting[] {
-  return Object.entries(knobs).flatMap(([name, value]) => {
-    const usual = normal[name];
-    return usual === undefined || usual === value ? [] : [{ name, value: `${knobText(name, value)}, normally ${knobText(name, usual)}` }];
+function knobsOf({ case: { knobs } }: Run, normal: Readonly<Record<string, number>>): readonly Setting[] {
+  return Object.entries(knobs).map(([name, value]) => {
+    const usual = normal[name] ?? value;
+    return { name, value: `${knobText(name, value)}${usual === value ? '' : `, normally ${knobText(name, usual)}`}` };
   });
 }

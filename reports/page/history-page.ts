@@ -12,7 +12,7 @@ export interface HistoryResult {
   readonly evidence?: HistoryEvidence;
 }
 
-export const historyPage = (result: HistoryResult, { style, script }: Pick<PageAssets, 'style' | 'script'>): string =>
+export const historyPage = (result: HistoryResult, { style, script }: PageAssets): string =>
   htmlOf({
     title: `History: ${result.verdict}`,
     body: `<div id="page"><h1>The history is ${escaped(result.verdict)}</h1><p>${escaped(result.about)}</p></div>`,

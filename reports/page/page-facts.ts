@@ -1,11 +1,13 @@
 /** Contract of this folder: what the page of a failure says beside its events, as plain data. `failure-facts.ts` makes it, `browser/` shows it. */
 import type { Micros } from '../../src/core/ports.js';
-import type { Case, HistoryEvidence, Verdict } from '../../src/core/run.js';
+import type { HistoryEvidence, Verdict } from '../../src/core/run.js';
+import type { CallLine } from '../calls.js';
 import type { LikelihoodPoint } from '../explanation.js';
 import type { Story } from '../story/story.js';
 import type { Span } from './spans.js';
 import type { WholeRun } from './whole-run.js';
 import type { WorkloadHistory } from './workload-history.js';
+import type { PageCommands } from './page-commands.js';
 
 /** The moment at which the failure became likely. */
 export interface TurningPoint {
@@ -22,6 +24,8 @@ export interface FaultFacts {
   readonly fromMicros: Micros;
   readonly toMicros: Micros;
   readonly parameters: string;
+  /** Whether the case has switched it off. */
+  readonly isOff: boolean;
   /** Whether the failure needs it; absent when that is not known. */
   readonly needed?: boolean;
   readonly effect: string;
@@ -32,17 +36,23 @@ export interface Setting {
   readonly value: string;
 }
 
-/** Whether the page can simulate the case again. */
-export type Rerun = { readonly possible: true } | { readonly possible: false; readonly why: string };
-
 export interface PageFacts {
   /** The kind of failure, such as `Broken invariant`. */
   readonly kind: string;
   readonly headline: string;
+  /** The further lines of its message: a diff, and the stack. */
+  readonly message: readonly string[];
+  /** Whether `+` and `-` begin the lines of a diff there. */
+  readonly hasDiff: boolean;
+  /** Further facts for the head of the page, such as the other violated invariants. */
+  readonly remarks: readonly Setting[];
   readonly expected?: string;
   readonly seen?: string;
   /** When and where the failure showed. */
   readonly where: string;
+  /** Absent for a pass. */
+  readonly failureMicros?: Micros;
+  readonly endMicros: Micros;
   /** What had not happened at the end, one sentence each. */
   readonly pending: readonly string[];
   readonly turningPoint?: TurningPoint;
@@ -61,6 +71,8 @@ export interface PageFacts {
   readonly subject?: string;
   /** The hosts on which the failure shows, or that it names. Each has a lane, even without an event. */
   readonly hosts: readonly string[];
+  /** The events of generated calls, and of what the code under test has done in response. */
+  readonly calls: readonly Pick<CallLine, 'index' | 'isEffect'>[];
   readonly workload?: WorkloadHistory;
   /** Its lines take the place of `events`. */
   readonly story?: Story;
@@ -70,20 +82,16 @@ export interface PageFacts {
   readonly caveats: readonly string[];
   readonly spans: readonly Span[];
   readonly faults: readonly FaultFacts[];
-  /** Faults of the case that would have begun after the failure. */
-  readonly laterFaults: number;
+  /** The labels of the faults that had not begun by the failure, or by the end of a pass. */
+  readonly laterFaults: readonly string[];
   readonly likelihood: readonly LikelihoodPoint[];
   readonly history?: HistoryEvidence;
   readonly settings: readonly Setting[];
-  readonly changedKnobs: readonly Setting[];
+  readonly knobs: readonly Setting[];
   readonly verdict: Verdict;
-  /** Id of the broken invariant. */
-  readonly invariant?: string;
-  readonly traceHash: string;
-  /** `again` is empty for a run that was changed in the page, since no command repeats that. */
-  readonly commands: { readonly again: string; readonly shrink?: string };
-  readonly case: Case;
-  /** Names of knobs with their normal values. */
-  readonly normalKnobs: Readonly<Record<string, number>>;
-  readonly rerun: Rerun;
+  /** Which run it is: its scenario, its seed and so on. */
+  readonly about: readonly string[];
+  /** Whether the hosts are those of a `simulation()`, whose names say nothing about their roles. */
+  readonly hasOwnHosts: boolean;
+  readonly commands: PageCommands;
 }

@@ -3,7 +3,9 @@ import type { StormCrossCheck } from '../cross-check.js';
 import { stormInvariantsText } from '../storm-checks.js';
 import type { InvariantFigures, StormChecks, StormReport } from '../storm-report.js';
 import { counted, grouped } from '../text.js';
-import { bar, code, number, section, table, text } from './storm-markup.js';
+import type { CommandSetting } from './page-commands.js';
+import { inSetting } from './storm-cards.js';
+import { bar, folded, number, section, table, text, usedFirst } from './storm-markup.js';
 
 /** With more groups, only those with a violation are open at first. All have their figures in their headings. */
 const OPEN_GROUPS = 3;
@@ -13,10 +15,13 @@ const LEAST_MAX = 5;
 interface Group {
   readonly title: string;
   readonly note: string;
+  readonly isExercised: boolean;
   readonly invariants: readonly InvariantFigures[];
 }
 
 const moduleOf = ({ spec }: InvariantFigures): string | undefined => spec?.split('!')[0];
+
+const isExercised = ({ runsExercised }: InvariantFigures): boolean => runsExercised > 0;
 
 function groupsOf({ specs, invariants }: StormChecks): readonly Group[] {
   const ofSpecs = specs.map(({ module, steps, runs }) => ({
@@ -25,12 +30,15 @@ function groupsOf({ specs, invariants }: StormChecks): readonly Group[] {
       steps === 0
         ? 'no run had a step of this TLA+ spec'
         : `${grouped(steps)} steps of ${counted(runs, 'run')} were checked against this TLA+ spec`,
+    isExercised: steps > 0 || invariants.some((one) => moduleOf(one) === module && isExercised(one)),
     invariants: invariants.filter((one) => moduleOf(one) === module),
   }));
   const others = invariants.filter((one) => !specs.some(({ module }) => module === moduleOf(one)));
   return [
     ...ofSpecs,
-    ...(others.length === 0 ? [] : [{ title: specs.length === 0 ? 'All' : 'Without a spec', note: '', invariants: others }]),
+    ...(others.length === 0
+      ? []
+      : [{ title: specs.length === 0 ? 'All' : 'Without a spec', note: '', isExercised: others.some(isExercised), invariants: others }]),
   ];
 }
 
@@ -51,14 +59,21 @@ export function checksSection(checks: StormChecks, namesScenarios: boolean): str
       text(seed),
     ];
   };
-  const groups = groupsOf(checks).map(({ title, note, invariants }, _, all) => {
-    const isOpen = all.length <= OPEN_GROUPS || invariants.some(({ runsViolated }) => runsViolated > 0);
+  const tableOf = (some: readonly InvariantFigures[]): string =>
+    table(['Invariant', 'Result', 'Runs that exercised it', 'First such run'], some.map(rowOf));
+  const markupOf = ({ title, note, invariants }: Group, isOpen: boolean): string => {
     const figures = [stormInvariantsText({ ...checks, invariants }) ?? '', note].filter((part) => part !== '').join('; ');
-    const rows =
-      invariants.length === 0 ? '' : table(['Invariant', 'Result', 'Runs that exercised it', 'First such run'], invariants.map(rowOf));
+    const rows = usedFirst(invariants, isExercised, tableOf, ['invariant', 'that no run exercised']);
     return `<details class="invariants"${isOpen ? ' open' : ''}><summary><b>${text(title)}</b> ${text(figures)}</summary>${rows}</details>`;
-  });
-  if (groups.length === 0) return '';
+  };
+  const all = groupsOf(checks);
+  if (all.length === 0) return '';
+  const used = all.filter((group) => group.isExercised);
+  const unused = all.filter((group) => !group.isExercised).map((group) => markupOf(group, false));
+  const groups = [
+    ...used.map((group) => markupOf(group, used.length <= OPEN_GROUPS || group.invariants.some(({ runsViolated }) => runsViolated > 0))),
+    ...(unused.length === 0 ? [] : [folded(`${counted(unused.length, 'group')} that no run exercised`, ...unused)]),
+  ];
   const total = stormInvariantsText(checks);
   return section(
     total === undefined ? 'Specs' : `Invariants: ${total}`,
@@ -73,10 +88,10 @@ interface Checked {
 }
 
 function leastOf(kind: string, all: readonly Checked[], whole: number): readonly (readonly string[])[] {
-  const fewestFirst = all.filter(({ runs }) => runs < whole).toSorted((a, b) => a.runs - b.runs);
-  const never = fewestFirst.filter(({ runs }) => runs === 0).length;
-  const more = never > LEAST_MAX ? [[text(kind), `<span class="hint">and ${number(never - LEAST_MAX)} more</span>`, bar(0, whole)]] : [];
-  return [...fewestFirst.slice(0, LEAST_MAX).map(({ name, runs }) => [text(kind), text(name), bar(runs, whole)]), ...more];
+  const fewestFirst = all.filter(({ runs }) => runs > 0 && runs < whole).toSorted((a, b) => a.runs - b.runs);
+  const never = all.filter(({ runs }) => runs === 0).length;
+  const unused = never === 0 ? [] : [[text(kind), `<span class="hint">${number(never)} in no run, listed below</span>`, bar(0, whole)]];
+  return [...unused, ...fewestFirst.slice(0, LEAST_MAX).map(({ name, runs }) => [text(kind), text(name), bar(runs, whole)])];
 }
 
 /** Where a pass says least. Empty if every run has checked everything. */
@@ -95,13 +110,13 @@ export function leastCheckedSection({ checks, sometimes, faults, seeds }: StormR
   return tables.length === 0 ? '' : section('What was checked least', `<div class="least">${tables.join('')}</div>`);
 }
 
-export function crossCheckSection({ version, runs }: StormCrossCheck): string {
+export function crossCheckSection({ version, runs }: StormCrossCheck, setting: CommandSetting): string {
   const rows = runs.flatMap(({ specs, reproduce }) =>
     specs.map(({ module, result, steps, reason }) => [
       text(module),
       text(reason === undefined ? result : `${result}: ${reason}`),
       number(steps),
-      code(reproduce),
+      inSetting(reproduce, setting),
     ]),
   );
   return rows.length === 0 ? '' : section(`The sample that TLC ${version} has checked`, table(['Spec', 'Result', 'Steps', 'Run'], rows));

@@ -1,6 +1,10 @@
 import { expect, test } from 'vitest';
 import type { StormReport } from '../storm-report.js';
-import { stormPage } from './storm-page.js';
+import { stormPage, type StormPageInput } from './storm-page.js';
+
+const setting = { variables: {}, withheld: [], directory: '', isPowerShell: false };
+const pageOf = (storm: StormReport, pages: StormPageInput['pages'] = []) =>
+  stormPage({ storm, pages, setting, assets: { style: '', script: '' } });
 
 const storm: StormReport = {
   scenarios: [{ id: 'bank', seeds: 100, failed: 2 }],
@@ -37,26 +41,28 @@ const storm: StormReport = {
 };
 
 test('a storm links the pages of its failures and says what further seeds may show', () => {
-  const html = stormPage({ storm, pages: ['failures/01-a b.html', undefined], style: '' });
+  const html = pageOf(storm, [{ address: 'failures/01-a b.html', isShrunk: true, commands: { ...setting, path: 'a.html' } }, undefined]);
   expect(html).toContain('2 kinds of failure in 100 runs.');
   expect(html).toContain('7 runs not done');
-  expect(html).toContain('<a href="failures/01-a%20b.html">conservation: &lt;b&gt;5&lt;/b&gt; lost</a>');
-  expect(html).toContain('<td>hang</td>');
+  expect(html).toContain(
+    '<h3>conservation: &lt;b&gt;5&lt;/b&gt; lost</h3><a href="failures/01-a%20b.html">Open the shrunk case of seed 3</a>',
+  );
+  expect(html).toContain('<h3>hang</h3></header>');
   expect(html).toContain('25.0 %');
   expect(html).toContain('changed no run');
-  expect(html).not.toMatch(/<script|style="/);
+  expect(html).not.toMatch(/style="/);
 });
 
 test('a storm shows its caveats', () => {
   const caveats = [{ id: 'one-session', text: 'the database had <one> session', runs: 3 }];
-  expect(stormPage({ storm: { ...storm, caveats }, pages: [], style: '' })).toContain(
-    'Caveat in 3 runs: the database had &lt;one&gt; session',
-  );
+  expect(pageOf({ ...storm, caveats })).toContain('Caveat in 3 runs: the database had &lt;one&gt; session');
 });
 
 test('a storm begins with its failures and with what it has checked least, and keeps numbers whole', () => {
-  const html = stormPage({ storm: { ...storm, seeds: 1_000, sometimes: { often: 900, never: 0 } }, pages: [], style: '' });
-  const order = ['Failures,', 'What was checked least', '>never<', '>often<', '<h2>Scenarios'].map((part) => html.indexOf(part));
+  const html = pageOf({ ...storm, seeds: 1_000, sometimes: { often: 900, never: 0 } });
+  const order = ['Failures,', 'What was checked least', '>often<', '1 goal that no run reached</summary>', '>never<', '<h2>Scenarios'].map(
+    (part) => html.indexOf(part),
+  );
   expect(order).toEqual(order.filter((at) => at > 0).toSorted((a, b) => a - b));
   expect(html.slice(0, html.indexOf('</header>'))).not.toContain('bank');
   expect(html).toContain('900 of 1\u00a0000');

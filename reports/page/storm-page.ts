@@ -1,5 +1,5 @@
 /** The page of a storm: its verdict, its failures with their own pages, what it has checked least, all its coverage, and what further seeds would add. */
-import { causeLines, isOpen, type ListedGroup, listedGroups, printedCommand, groupScenarios } from '../failure-groups.js';
+import { isOpen, listedGroups } from '../failure-groups.js';
 import { storedOriginText } from '../origin.js';
 import {
   examinationText,
@@ -12,18 +12,22 @@ import {
 } from '../storm-report.js';
 import { stormCrossCheckLines } from '../cross-check.js';
 import { counted, grouped, percent } from '../text.js';
-import { escaped, htmlOf } from './document.js';
+import { htmlOf } from './document.js';
+import type { PageAssets } from './failure-page.js';
+import { type CommandSetting, settingNotes } from './page-commands.js';
+import { cardOf, inSetting, type SavedPage } from './storm-cards.js';
 import { checksSection, crossCheckSection, leastCheckedSection } from './storm-checks-section.js';
-import { bar, code, number, section, table, text } from './storm-markup.js';
+import { bar, number, section, table, text, usedFirst } from './storm-markup.js';
 
 export interface StormPageInput {
   readonly storm: StormReport;
-  /** For each of `listedGroups`, the address of its page relative to this one; undefined where there is none. */
-  readonly pages: readonly (string | undefined)[];
-  readonly style: string;
+  /** For each of `listedGroups`; undefined where there is none. */
+  readonly pages: readonly (SavedPage | undefined)[];
+  readonly setting: CommandSetting;
+  readonly assets: PageAssets;
 }
 
-export function stormPage({ storm, pages, style }: StormPageInput): string {
+export function stormPage({ storm, pages, setting, assets }: StormPageInput): string {
   const { failed, seeds, passed } = storm;
   const groups = listedGroups(storm);
   const open = groups.filter(isOpen);
@@ -46,22 +50,22 @@ export function stormPage({ storm, pages, style }: StormPageInput): string {
     ...(storm.tlc === undefined ? [] : [`<p>${text(`${stormCrossCheckLines(storm.tlc).join('; ')}.`)}</p>`]),
     ...(objection === undefined ? [] : [`<p class="caveat">${text(objection)}</p>`]),
     ...(storm.caveats ?? []).map((caveat) => `<p class="caveat">${text(`Caveat in ${counted(caveat.runs, 'run')}: ${caveat.text}`)}</p>`),
-    `<p class="hint">${text(`The seeds belong to ${storedOriginText(storm.origin)}.`)}</p></header>`,
+    `<p class="hint">${text([`The seeds belong to ${storedOriginText(storm.origin)}.`, ...settingNotes(setting)].join(' '))}</p></header>`,
     ...(groups.length === 0
       ? []
       : [
           section(
             'Failures, those that need the least first',
-            failureTable(groups, pages),
+            ...groups.map((group, place) => cardOf(group, pages[place], setting)),
             examined === undefined ? '' : `<p class="hint">${text(`Examined ${examined}.`)}</p>`,
           ),
         ]),
     ...(storm.running === undefined
       ? []
-      : [section('Seeds that were running at the end', ...storm.running.map(({ reproduce }) => `<p>${code(reproduce)}</p>`))]),
+      : [section('Seeds that were running at the end', ...storm.running.map(({ reproduce }) => inSetting(reproduce, setting)))]),
     leastCheckedSection(storm),
     ...(storm.checks === undefined ? [] : [checksSection(storm.checks, storm.scenarios.length > 1)]),
-    ...(storm.tlc === undefined ? [] : [crossCheckSection(storm.tlc)]),
+    ...(storm.tlc === undefined ? [] : [crossCheckSection(storm.tlc, setting)]),
     '<div class="columns">',
     nextSeed(storm),
     section('What the seeds have shown, from the first to the last', discoveryChart(storm), `<p class="hint">${text(missing(storm))}</p>`),
@@ -73,24 +77,7 @@ export function stormPage({ storm, pages, style }: StormPageInput): string {
     section('Scenarios', scenarioTable(storm)),
     '</div></div></div>',
   ];
-  return htmlOf({ title: `Storm: ${headline}`, body: body.join('\n'), style });
-}
-
-function failureTable(groups: readonly ListedGroup[], pages: readonly (string | undefined)[]): string {
-  const rows = groups.map((group, place) => {
-    const { title, count, smallest } = group;
-    const page = pages[place];
-    const name = page === undefined ? text(title) : `<a href="${escaped(encodeURI(page))}">${text(title)}</a>`;
-    return [
-      name,
-      causeLines(group).map(text).join('<br>'),
-      text(groupScenarios(group)),
-      number(count),
-      text(`${smallest.seed}, with ${counted(smallest.events, 'event')}`),
-      code(printedCommand(group)),
-    ];
-  });
-  return table(['Failure', 'Cause', 'Scenario', 'Runs', 'Smallest seed', 'Command'], rows);
+  return htmlOf({ title: `Storm: ${headline}`, body: body.join('\n'), ...assets });
 }
 
 const KINDS: Readonly<Record<string, string>> = {
@@ -152,18 +139,24 @@ function faultTable({ faults, withoutEffect }: StormReport): string {
   if (faults.length === 0) return '<p>No seed generated a fault.</p>';
   const effectOf = ({ id, seedsFired }: FaultFigures): string =>
     seedsFired === 0 ? 'never fired' : withoutEffect?.includes(id) === true ? 'changed no run' : 'changes runs';
-  const rows = [...faults]
-    .sort((a, b) => b.seedsFired - a.seedsFired)
-    .map((fault) => [text(fault.id), bar(fault.seedsFired, fault.seedsDrawn), ...(withoutEffect === null ? [] : [effectOf(fault)])]);
-  return table(['Fault', 'Fired in the runs that had it', ...(withoutEffect === null ? [] : ['Effect'])], rows);
+  const tableOf = (some: readonly FaultFigures[]): string =>
+    table(
+      ['Fault', 'Fired in the runs that had it', ...(withoutEffect === null ? [] : ['Effect'])],
+      some.map((fault) => [text(fault.id), bar(fault.seedsFired, fault.seedsDrawn), ...(withoutEffect === null ? [] : [effectOf(fault)])]),
+    );
+  const sorted = faults.toSorted((a, b) => b.seedsFired - a.seedsFired);
+  return usedFirst(sorted, ({ seedsFired }) => seedsFired > 0, tableOf, ['fault', 'never fired']);
 }
 
 function specTable({ spec }: StormReport): string {
-  const rows = Object.entries(spec).map(([module, { statesVisited, statesReachable }]) => [
-    text(module),
-    bar(statesVisited, statesReachable),
-  ]);
-  return rows.length === 0 ? '<p>These scenarios have no spec.</p>' : table(['Spec', 'States'], rows);
+  const specs = Object.entries(spec);
+  if (specs.length === 0) return '<p>These scenarios have no spec.</p>';
+  const tableOf = (some: Readonly<typeof specs>): string =>
+    table(
+      ['Spec', 'States'],
+      some.map(([module, { statesVisited, statesReachable }]) => [text(module), bar(statesVisited, statesReachable)]),
+    );
+  return usedFirst(specs, ([, { statesVisited }]) => statesVisited > 0, tableOf, ['spec', 'without a visited state']);
 }
 
 function scenarioTable({ scenarios, seeds }: StormReport): string {
@@ -172,8 +165,12 @@ function scenarioTable({ scenarios, seeds }: StormReport): string {
 }
 
 function goalTable({ sometimes, seeds }: StormReport): string {
-  const rows = Object.entries(sometimes)
-    .sort(([, a], [, b]) => a - b)
-    .map(([goal, runs]) => [text(goal), bar(runs, seeds)]);
-  return rows.length === 0 ? '<p>These scenarios have no coverage goals.</p>' : table(['Goal', 'Runs'], rows);
+  const goals = Object.entries(sometimes).sort(([, a], [, b]) => a - b);
+  if (goals.length === 0) return '<p>These scenarios have no coverage goals.</p>';
+  const tableOf = (some: Readonly<typeof goals>): string =>
+    table(
+      ['Goal', 'Runs'],
+      some.map(([goal, runs]) => [text(goal), bar(runs, seeds)]),
+    );
+  return usedFirst(goals, ([, runs]) => runs > 0, tableOf, ['goal', 'that no run reached']);
 }

@@ -4,6 +4,8 @@ import type { EventTable, PageEvent } from './event-table.js';
 
 export interface Row extends PageEvent {
   readonly line?: StoryLine;
+  /** Among generated calls: whether it is a response of the code under test. */
+  readonly isEffect?: boolean;
 }
 
 /** Whether the lines bring their own arrows. Otherwise, those follow from the causes of their events. */
@@ -16,6 +18,13 @@ export const rowsOf = (lines: readonly StoryLine[], events?: EventTable): readon
     const { type = '', incarnation = 0, cause = -1 } = events?.get(index) ?? {};
     return { index, at, host, words, type, incarnation, cause: havePeers(lines) ? -1 : cause, line };
   });
+
+/** The rows with one more in its place, unless they have it. */
+export function withRow(rows: readonly Row[], row: Row | undefined): readonly Row[] {
+  if (row === undefined || rows.some(({ index }) => index === row.index)) return rows;
+  const after = rows.findIndex(({ index }) => index > row.index);
+  return rows.toSpliced(after === -1 ? rows.length : after, 0, row);
+}
 
 /** Callers stand left of the hosts that they call, so that no arrow crosses the text of its row. */
 export function lanesOf(lines: readonly StoryLine[]): readonly string[] {

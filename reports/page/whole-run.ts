@@ -22,7 +22,7 @@ export interface OperationBar {
 export interface WholeRun extends Happenings {
   readonly endMicros: Micros;
   readonly bars: readonly OperationBar[];
-  /** These three are absent for a run that was simulated in the page, which has no specs. */
+  /** These are absent if the command has made no overview of the run. */
   readonly system?: string;
   readonly checks?: Checks;
   readonly tlc?: CrossCheck;

@@ -1,7 +1,7 @@
 /** What the sentence of a described event leaves out, and a reader needs to find the step that went wrong. */
 import type { TraceEvent } from '../../src/core/trace.js';
 import { hasTrait } from '../meanings.js';
-import { shownText } from '../plain-events.js';
+import { shownLines, shownText } from '../plain-events.js';
 import { counted, fieldsOf } from '../text.js';
 import { mentionedError, troubleOf } from './errors.js';
 
@@ -46,7 +46,7 @@ export class EventNotes {
   of(event: TraceEvent, isMarked: boolean): readonly string[] {
     const error = mentionedError(event, this.#trace);
     const notes = [
-      ...(error === undefined ? [] : [shownText(error)]),
+      ...(error === undefined ? [] : [shownLines(error)]),
       ...repetitionNotes(event, this.#trace),
       ...(isMarked && isCoded(event) ? fieldNotes(event, this.#trace) : []),
     ].filter((note) => !this.#said.includes(note));

@@ -5,7 +5,7 @@ import type { Closing, Note } from '../../src/core/observed.js';
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { subjectOf } from '../meanings.js';
-import { plainWords, shownText, withError } from '../plain-events.js';
+import { plainLines, plainWords, shownLines, shownText, withError } from '../plain-events.js';
 import { type CutOff, cutOffNotes, unfinishedWords } from './cut-off.js';
 import { isOfOneProcess } from './one-process.js';
 import { continuesOutput, type Output, outputOf } from './output.js';
@@ -170,7 +170,7 @@ export class Happenings {
       at,
       host: node,
       kind,
-      words: more.words ?? plainWords(event),
+      words: more.words ?? plainLines(event),
       event,
       source: sourceOf(event),
       within: kind === 'strike' ? undefined : this.at(event.within),
@@ -190,7 +190,7 @@ export class Happenings {
       index,
       at,
       host: node,
-      words: shownText(cutOff === undefined ? words : unfinishedWords(note)),
+      words: shownLines(cutOff === undefined ? words : unfinishedWords(note)),
       note,
       source,
       within: this.at(note.within),

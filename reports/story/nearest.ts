@@ -53,11 +53,11 @@ export class Nearest {
     }
   }
 
-  /** What has held a message, made a timer late, or failed an operation of a device. */
+  /** What has held a message, made a timer late or early, or failed an operation of a device. */
   notesOf({ event, note, host }: Happening): readonly string[] {
     if (note?.lateMicros !== undefined) {
       const faults = faultsOf(this.#between(0, event.index + 1).filter(({ seam, node }) => seam === 'timer' && node === host));
-      return faults === '' ? [] : [`${faults} has delayed timers of ${host}`];
+      return faults === '' ? [] : [`${faults} has ${note.lateMicros < 0 ? 'shortened' : 'delayed'} timers of ${host}`];
     }
     if (note !== undefined) return [];
     const held = this.#held.get(event);

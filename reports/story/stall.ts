@@ -132,8 +132,10 @@ export function waitingOf(happenings: Happenings, bars: readonly Transaction[], 
   }
   const named = new Set(waits.map(({ source }) => source));
   const seen = new Set<string>();
-  for (const { node, source, sinceMicros } of trace.at(-1)?.observed?.awaiting ?? []) {
-    if (node === 'test' || named.has(source) || seen.has(`${node} ${source}`) || !isLong(sinceMicros)) continue;
+  // The test mostly waits for its hosts, so what they wait for comes first.
+  const awaiting = (trace.at(-1)?.observed?.awaiting ?? []).toSorted((a, b) => Number(a.node === 'test') - Number(b.node === 'test'));
+  for (const { node, source, sinceMicros } of awaiting) {
+    if (named.has(source) || seen.has(`${node} ${source}`) || !isLong(sinceMicros)) continue;
     seen.add(`${node} ${source}`);
     const sent = all.findLast((one) => one.source === source && one.kind !== 'response' && one.peer === node && one.at >= sinceMicros);
     const what = sent === undefined ? '' : `; it last sent ${sent.host}: ${exchangeOf(sent)}`;

@@ -15,6 +15,10 @@ const hostName = (host: string): string => (host === '' ? 'world' : host);
 const wordsOf = ({ words, request, opens }: StoryLine): string =>
   request === undefined ? words : opens === true ? `request ${request}: ${words}` : `  [${request}] ${words}`;
 
+/** The further lines of the text stand below its first. */
+const hanging = (head: string, text: string): readonly string[] =>
+  text.split('\n').map((line, at) => `${at === 0 ? head : ' '.repeat(head.length)}${line}`.trimEnd());
+
 /** @param isNumbered whether lines end with the index of their event, which `--at` takes. */
 export function storyText({ lines, waiting, parting }: Story, isNumbered = false): readonly string[] {
   const all = [...lines, ...(parting?.failing ?? []), ...(parting?.passing ?? [])];
@@ -25,13 +29,13 @@ export function storyText({ lines, waiting, parting }: Story, isNumbered = false
     const place = [...(source === undefined ? [] : [source]), ...(isNumbered ? [`event ${Math.round(index)}`] : [])].join(', ');
     return [
       `${mark === undefined ? ' ' : MARKS[mark]}${timeOf(at).padStart(TIME_WIDTH)}  ${hostName(host).padEnd(width)}  ${wordsOf(line)}${place === '' ? '' : `  (${place})`}`,
-      ...rest.map((text) => `${' '.repeat(TIME_WIDTH + width + 7)}${text}`),
-      ...notes.map((note) => `${' '.repeat(TIME_WIDTH + width + 5)}- ${note}`),
+      ...rest.flatMap((text) => hanging(' '.repeat(TIME_WIDTH + width + 7), text)),
+      ...notes.flatMap((note) => hanging(`${' '.repeat(TIME_WIDTH + width + 5)}- `, note)),
     ];
   };
   return [
     ...(lines.length === 0 ? [] : ['', 'What led there:', ...lines.flatMap(rowsOf)]),
-    ...(waiting.length === 0 ? [] : ['', 'At the end:', ...waiting.map((wait) => `  ${wait}`)]),
+    ...(waiting.length === 0 ? [] : ['', 'At the end:', ...waiting.flatMap((wait) => hanging('  ', wait))]),
     ...(parting === undefined
       ? []
       : [

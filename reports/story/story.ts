@@ -22,7 +22,7 @@ export interface StoryLine {
   readonly opens?: boolean | undefined;
   /** A `witness` contradicts the failing event, or is an operation that shows the failure. */
   readonly mark?: 'failure' | 'witness' | 'fault' | 'race' | undefined;
-  /** The further lines of a warning or an error that a program prints. */
+  /** The further lines of `words`, or of a warning or an error that a program prints. */
   readonly rest?: readonly string[] | undefined;
   /** What was in flight at a fault, remarks on a race, and where a wrong value went. */
   readonly notes?: readonly string[] | undefined;

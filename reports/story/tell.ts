@@ -39,8 +39,9 @@ function lineOf(one: Happening, isInline: boolean): StoryLine {
   const isOut = kind === 'response' && one.event.body.type === 'send';
   const peer = kind === 'message' ? hostIn(one.event, 'to') : one.peer;
   const direction = peer === undefined ? undefined : isOut || kind === 'message' ? 'out' : hasResult || kind === 'access' ? 'both' : 'in';
-  const rest = output?.rest.length === 0 ? undefined : output?.rest;
-  return { index, at, host, source, peer, direction, rest, words: hasResult ? `${words} -> ${result ?? 'no response'}` : words };
+  const [first = '', ...further] = (hasResult ? `${words} -> ${result ?? 'no response'}` : words).split('\n');
+  const rest = [...further, ...(output?.rest ?? [])];
+  return { index, at, host, source, peer, direction, rest: rest.length === 0 ? undefined : rest, words: first };
 }
 
 const mayRepeat = ({ kind, output, event }: Happening): boolean =>

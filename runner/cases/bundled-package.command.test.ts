@@ -19,7 +19,6 @@ it.each([
   ['fetch.cjs', ['undici']],
   ['foundationdb.cjs', ['fdb-tuple', 'foundationdb']],
   ['reports/page/assets/page.js', ['@noble/hashes']],
-  ['reports/page/assets/simulator.js', ['@cfworker/json-schema', '@noble/hashes', 'fastest-levenshtein', 'seedrandom']],
 ])('%s begins with the notices of its packages', (path, packages) => {
   const notices = readFileSync(join(dirname(bin), '..', path), 'utf8').matchAll(/^\/\*! (\S+) \S+, MIT licence\n[^*]*Copyright/gm);
   expect([...notices].map(([, name]) => name)).toEqual(expect.arrayContaining(packages));

@@ -6,7 +6,7 @@ import { PROFILES, type Run, USES, VERDICTS } from '../../src/core/run.js';
 import { FAULT_EFFECTS } from '../../src/core/fault-effects.js';
 import { withoutReferences } from '../../src/core/secrets/references.js';
 import { canonical, HASH_VERSION, type TraceEvent } from '../../src/core/trace.js';
-import { parseJson, readText } from '../../src/text/text-file.js';
+import { parseJson } from '../../src/text/text-file.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { useSavedAnswers } from '../../src/servers/lockstep/saved-answers.js';
 import { writeResult } from '../files/write-whole.js';
@@ -18,6 +18,7 @@ import { exact } from '../../src/core/secrets/exact-text.js';
 import { ROLLOUT_KINDS } from '../../src/core/rollout.js';
 import { ROUNDS_MAX } from '../../src/core/rounds.js';
 import { upgradedCaseFile } from '../stored/case.js';
+import { caseTextAt } from './case-in-page.js';
 
 const FORMAT = 'kelpie-dst-case';
 const VERSION = 1;
@@ -89,6 +90,7 @@ export const CASE_SCHEMA = z.strictObject({
       once: z.literal(true).optional(),
     }),
   ),
+  disabled: z.array(z.string()).optional(),
   effectLimits: z.strictObject({ only: EFFECTS_BY_HOST, without: EFFECTS_BY_HOST }).optional(),
   network: z
     .strictObject({
@@ -165,8 +167,12 @@ export const recordedPartsOf = (
   serverAnswers,
 });
 
+type Saved = Omit<CaseFile, 'format' | 'version' | 'origin'>;
+
 /** Writes the file whole or not at all. Throws UsageError when it cannot be written. */
-export async function writeCaseFile(path: string, saved: Omit<CaseFile, 'format' | 'version' | 'origin'>): Promise<void> {
+export const writeCaseFile = (path: string, saved: Saved): Promise<void> => writeResult(path, 'case', caseFileText(saved));
+
+export function caseFileText(saved: Saved): string {
   const { reproduce, files, serverAnswers } = saved;
   const file: CaseFile = {
     format: FORMAT,
@@ -177,16 +183,16 @@ export async function writeCaseFile(path: string, saved: Omit<CaseFile, 'format'
     files,
     serverAnswers,
   };
-  await writeResult(path, 'case', `${JSON.stringify(file, undefined, 2)}\n`);
+  return `${JSON.stringify(file, undefined, 2)}\n`;
 }
 
-/** Reads a case file. Later runs can use its answers of real servers. Throws UsageError, which names the field, when the file is missing or invalid. */
+/** Reads a case file, or the one in a page. Later runs can use its answers of real servers. Throws UsageError, which names the field, when the file is missing or invalid. */
 export async function readCaseFile(path: string): Promise<CaseFile> {
   const wrong = (why: string): UsageError =>
     new UsageError(`'${path}' ${printable(why)}; 'kelpie-dst storm --out DIR' writes case files to DIR/failures`);
   let text: string;
   try {
-    text = await readText(path);
+    text = await caseTextAt(path);
   } catch (error) {
     throw wrong(`cannot be read: ${(error as Error).message}`);
   }

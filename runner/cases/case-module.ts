@@ -8,7 +8,7 @@ import { flagWords, pathWord, toolCommand } from '../../reports/shell-command.js
 
 type ModuleFields = Pick<CaseFile, 'module' | 'moduleInProject'>;
 
-const slashed = (path: string): string => path.replaceAll(sep, '/');
+export const slashed = (path: string): string => path.replaceAll(sep, '/');
 
 function isInProject(file: string): boolean {
   const inside = relative(projectFolder(process.cwd()), file);
@@ -25,9 +25,13 @@ export function moduleFor(path: string, { moduleOf }: { moduleOf(id: string): st
   };
 }
 
-/** The command that replays a case file. `replay` loads a module outside the project only if the command names it. */
+/** `replay` loads a module outside the project only if the command names it. */
+export const moduleWordsOf = (module: string | undefined): readonly string[] =>
+  flagWords('scenario', module === undefined || isInProject(module) ? undefined : module);
+
+/** The command that replays a case file. */
 export const replayCommandOf = (path: string, module: string | undefined): string =>
-  toolCommand('replay', pathWord(path), ...flagWords('scenario', module === undefined || isInProject(module) ? undefined : module));
+  toolCommand('replay', pathWord(path), ...moduleWordsOf(module));
 
 /** Where the module was when the file was saved, according to the command in it. Files without `moduleInProject` have no other record. */
 function placesInCommand(reproduce: string, module: string): readonly string[] {

@@ -22,7 +22,7 @@ export const replayCommand: Command<Omit<ReplayArguments, 'what'> & { readonly w
     yargs
       .positional('what', {
         type: 'string',
-        describe: "A case file of 'storm --out', or a seed (then it runs twice, and must do the same)",
+        describe: "A case file of 'storm --out', the path or URL of a page, or a seed (then it runs twice, and must do the same)",
       })
       .options(REPLAY_FLAGS),
   handler: async (given) => {

@@ -122,7 +122,7 @@ async function report({ folders, out, scenario, json, color, verbose }: ReportAr
   const folder = out ?? (folders.length === 1 ? folders[0] : undefined);
   if (folder !== undefined) {
     await writeReports(folder, document);
-    await writeStormPage(folder, document);
+    await writeStormPage(folder, document, project);
   }
   return exitCodeOf(document);
 }

@@ -1,101 +1,104 @@
-/** Writes the page that `--html` names. */
+/** Writes the page of a run: the one that `--html` names, those of a storm, and that of a failing test. */
 import { readFile } from 'node:fs/promises';
-import { homedir } from 'node:os';
+import { relative } from 'node:path';
 import { explain } from '../../reports/explain.js';
 import type { Explanation } from '../../reports/explanation.js';
 import type { Failure } from '../../reports/page/failure-facts.js';
 import { failurePage, type PageAssets } from '../../reports/page/failure-page.js';
-import type { Rerun } from '../../reports/page/page-facts.js';
-import type { Run } from '../../src/core/run.js';
+import type { PageCommands } from '../../reports/page/page-commands.js';
+import { flagWords } from '../../reports/shell-command.js';
+import type { Scenario } from '../../src/core/scenario.js';
+import { caseFileText } from '../cases/case-file.js';
+import { moduleFor, moduleWordsOf, slashed } from '../cases/case-module.js';
 import type { Project } from '../cases/project.js';
-import { probeWritable, writeResult } from '../files/write-whole.js';
-import type { CaseOutcome } from '../runs/run-case.js';
-import { type OwnSimulator, ownSimulator } from './own-simulator.js';
-import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
-import { withoutLocalPaths } from '../../reports/shell-command.js';
 import { currentOrigin } from '../files/current-origin.js';
+import { probeWritable, writeResult } from '../files/write-whole.js';
+import { expectedOf, verdictOf } from '../runs/case-verdict.js';
+import { type CaseOutcome, traceUntilHang } from '../runs/run-case.js';
+import { HANG_TIMEOUT_MS } from '../runs/stall.js';
+import { commandSetting, withRelativePaths } from './command-setting.js';
 
-export interface ExplainedRun extends Pick<Failure, 'overview' | 'tlc'> {
-  readonly outcome: CaseOutcome;
-  readonly reproduce: string;
-  readonly shrink?: string;
+export interface ExplainedRun extends Pick<Failure, 'overview' | 'tlc' | 'caseKind'> {
+  readonly outcome: Pick<CaseOutcome, 'run' | 'trace'>;
   /** Made from the run when absent. */
-  readonly explanation?: Explanation;
+  readonly explanation?: Explanation | undefined;
+  /** The commands of the seed. A page without them has commands that read its own case. */
+  readonly reproduce?: string;
+  readonly shrink?: string;
 }
 
 /** Bundled by tools/build-page.js. */
 const asset = (name: string): Promise<string> => readFile(new URL(`../../reports/page/assets/${name}`, import.meta.url), 'utf8');
 
-export async function pageAssets(): Promise<PageAssets> {
-  const [style, script, simulator] = await Promise.all([asset('style.css'), asset('page.js'), asset('simulator.js')]);
-  return { style, script, simulator };
+export const pageAssets = async (script: 'page.js' | 'storm.js' = 'page.js'): Promise<PageAssets> => ({
+  style: await asset('style.css'),
+  script: await asset(script),
+});
+
+/** Checks before the run whether the page can be written after it. Throws UsageError if not. */
+export const probePage = (path: string): Promise<void> => probeWritable(path, 'page');
+
+export type PageProject = Pick<Project, 'catalogue' | 'moduleOf' | 'workers'>;
+
+/** The flags with which `replay` and `shrink` find the simulation of a page. */
+export const replayFlagsOf = (module: string | undefined): readonly string[] =>
+  moduleWordsOf(module).map((word) => (word === module ? `./${slashed(relative(process.cwd(), word))}` : word));
+
+/** For a command. The file is written completely or not at all. Throws UsageError. */
+export async function writeFailurePage(path: string, explained: ExplainedRun, project: PageProject): Promise<void> {
+  const { outcome, reproduce, shrink } = explained;
+  const { run } = outcome;
+  const { hangTimeoutMs = HANG_TIMEOUT_MS } = project.workers;
+  const module = project.moduleOf(run.scenario);
+  const trace = run.verdict === 'hang' && outcome.trace.length === 0 ? await traceUntilHang(run, project.workers) : outcome.trace;
+  const commands = {
+    ...(await commandSetting(module === undefined ? [] : [module], Object.keys(run.files ?? {}))),
+    ...(reproduce !== undefined && { ofSeed: withRelativePaths(reproduce), debugsSeed: run.case.tlc === undefined }),
+    ...(shrink !== undefined && { shrinksSeed: withRelativePaths(shrink) }),
+    replayFlags: [
+      ...replayFlagsOf(module),
+      ...flagWords('hang-timeout', hangTimeoutMs === HANG_TIMEOUT_MS ? undefined : `${hangTimeoutMs}ms`),
+    ],
+  };
+  const scenario = project.catalogue.scenarios.find(({ id }) => id === run.scenario);
+  await writePage(path, explained, { trace, commands, module, knobs: scenario?.knobs });
 }
 
-/** Paths of this machine, which no page may contain. */
-export const ownFolders = (): readonly string[] => [process.cwd(), packageRoot(), homedir()];
-
-export class FailureFile {
-  readonly path: string;
-
-  private constructor(path: string) {
-    this.path = path;
-  }
-
-  /** Checks before the run whether the file can be written after it. Throws UsageError if not. */
-  static async probe(path: string): Promise<FailureFile> {
-    await probeWritable(path, 'page');
-    return new FailureFile(path);
-  }
-
-  write(explained: ExplainedRun, project: Pick<Project, 'catalogue' | 'moduleOf'>): Promise<void> {
-    return writeFailurePage(this.path, explained, project);
-  }
+interface PageParts {
+  /** That of the outcome, or the events before its hang. */
+  readonly trace: CaseOutcome['trace'];
+  readonly commands: Omit<PageCommands, 'path'>;
+  /** The module from which `replay` can load the simulation. */
+  readonly module: string | undefined;
+  readonly knobs: Scenario['knobs'];
 }
 
-/** The file is written completely or not at all. */
-export async function writeFailurePage(
-  path: string,
-  explained: ExplainedRun,
-  project: Pick<Project, 'catalogue' | 'moduleOf'>,
-): Promise<void> {
-  await writeResult(path, 'page', await pageOf(explained, project));
-}
-
-async function pageOf(
-  { outcome, reproduce, shrink, explanation, overview, tlc }: ExplainedRun,
-  project: Pick<Project, 'catalogue' | 'moduleOf'>,
-): Promise<string> {
-  const { run, trace } = outcome;
-  const ranges = project.catalogue.scenarios.find(({ id }) => id === run.scenario)?.knobs ?? {};
-  const assets = await pageAssets();
-  const simulator = await simulatorOf(run, project, assets);
-  const rerun: Rerun = 'why' in simulator ? { possible: false, why: simulator.why } : { possible: true };
+/** The file is written completely or not at all. Throws UsageError. */
+export async function writePage(path: string, explained: ExplainedRun, { trace, commands, module, knobs = {} }: PageParts): Promise<void> {
+  const { outcome, explanation, overview, tlc, caseKind } = explained;
+  const { run } = outcome;
   const failure: Failure = {
     run,
     trace,
+    caseKind,
     ...(overview && { overview }),
     ...(tlc && { tlc }),
-    explanation: explanation ?? explain(run, trace),
-    reproduce: withoutLocalPaths(reproduce, process.cwd()),
-    ...(shrink === undefined ? {} : { shrink: withoutLocalPaths(shrink, process.cwd()) }),
+    explanation: explanation ?? explain(run, outcome.trace),
+    commands: { ...commands, path: slashed(relative(process.cwd(), path)) },
     origin: currentOrigin(),
-    normalKnobs: Object.fromEntries(Object.entries(ranges).map(([name, { normal }]) => [name, normal])),
-    rerun,
+    directory: process.cwd(),
+    normalKnobs: Object.fromEntries(Object.entries(knobs).map(([name, { normal }]) => [name, normal])),
   };
-  return failurePage(failure, { ...assets, simulator: 'why' in simulator ? '' : simulator.script }, ownFolders());
-}
-
-/** The script that simulates this run in the page, or why there is none. */
-async function simulatorOf(
-  run: Run,
-  { catalogue, moduleOf }: Pick<Project, 'catalogue' | 'moduleOf'>,
-  { simulator }: PageAssets,
-): Promise<OwnSimulator> {
-  if (run.traceHash === '') return { why: 'it never ended' };
-  if (run.verdict === 'spec-divergence') return { why: 'only the command has the specs' };
-  if (run.verdict === 'nondeterminism') return { why: 'it does something else each time' };
-  const module = moduleOf(run.scenario);
-  if (module !== undefined) return ownSimulator(module, run);
-  const needsNode = catalogue.scenarios.some(({ id, environment }) => id === run.scenario && environment !== undefined);
-  return needsNode ? { why: 'its programs need Node' } : { script: simulator };
+  // Paths start at the working directory, so that they name no directory in which the page happens to lie.
+  const modules = moduleFor('page.html', { moduleOf: () => module }, run.scenario);
+  const { files, serverAnswers } = run;
+  const saved = {
+    case: run.case,
+    expected: expectedOf(verdictOf(run)),
+    reproduce: commands.ofSeed ?? commands.ofTest ?? '',
+    ...modules,
+    files,
+    serverAnswers,
+  };
+  await writeResult(path, 'page', failurePage(failure, caseFileText(saved), await pageAssets()));
 }

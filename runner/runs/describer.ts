@@ -1,4 +1,4 @@
-/** Joins the descriptions that apply to the events of a scenario. Pages use this too, so it needs nothing of Node. */
+/** Joins the descriptions that apply to the events of a scenario. */
 import type { EventDescriptions } from '../../src/core/event-descriptions.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { describer, type TraceListener } from '../../src/core/trace.js';

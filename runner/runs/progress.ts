@@ -60,6 +60,6 @@ export class Progress {
 /** Where this thread reports the run with which a simulation is prepared, since that may hang like any other. The main thread has none. */
 export const preparation: {
   progress?: Progress;
-  /** Where that run has hung in a worker. The main thread repeats it, and need not wait as long again. */
-  hungAt?: Position;
+  /** Where a run has hung that this thread repeats, so that it need not wait as long again. */
+  hungAt?: Position | undefined;
 } = {};

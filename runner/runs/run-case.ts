@@ -40,6 +40,8 @@ export interface RunCaseOptions {
 interface WorkerOptions extends Omit<RunCaseOptions, 'catalogueUrl'> {
   /** Gets the thread of a failed run of Kelpie, and must end it. */
   readonly keep?: (thread: KeptThread) => void;
+  /** For a run that is known to hang: the event of the kernel in which it does, and what gets its trace. */
+  readonly hang?: { readonly event: number; readonly onTraced: (events: readonly TraceEvent[]) => void };
 }
 
 export interface CaseOutcome {
@@ -77,6 +79,24 @@ export async function runCase(run: Case, options: RunCaseOptions): Promise<CaseO
 export const drawAndRun = (asked: AskedCase, options: WorkerOptions, onDrawn: (run: Case) => void): Promise<CaseOutcome | undefined> =>
   watchWorker({ asked }, options, onDrawn);
 
+/** A run that has reached the event of its hang is ended after this time. */
+const IN_HANG_MS = 500;
+
+/** The events of a run before its worker was terminated. They were lost with it, so this runs the case again, up to the same hang. */
+export async function traceUntilHang({ case: run, events }: Run, options: RunCaseOptions): Promise<readonly TraceEvent[]> {
+  const parts: (readonly TraceEvent[])[] = [];
+  const reached = new AbortController();
+  const onTraced = (part: readonly TraceEvent[]): void => {
+    if (parts.push(part) === 1) setTimeout(() => reached.abort(), IN_HANG_MS).unref();
+  };
+  const signal = AbortSignal.any([reached.signal, ...(options.signal ? [options.signal] : [])]);
+  const work = { run, catalogueUrl: options.catalogueUrl.href };
+  await watchWorker(work, { ...options, record: true, signal, hang: { event: events, onTraced } }).catch((error: unknown) => {
+    if (!signal.aborted) throw error;
+  });
+  return parts.flat();
+}
+
 function watchWorker(work: WorkOrder['work'], options: WorkerOptions, onDrawn?: (run: Case) => void): Promise<CaseOutcome | undefined> {
   const { signal } = options;
   const hangTimeoutMs = options.hangTimeoutMs ?? HANG_TIMEOUT_MS;
@@ -87,6 +107,7 @@ function watchWorker(work: WorkOrder['work'], options: WorkerOptions, onDrawn?: 
     record: options.record === true,
     keepsOutput: options.keepsOutput === true,
     overview: options.overview === true,
+    hangsIn: options.hang?.event,
     progress: progress.buffer,
   };
   let run = 'run' in work ? work.run : undefined;
@@ -143,6 +164,7 @@ function watchWorker(work: WorkOrder['work'], options: WorkerOptions, onDrawn?: 
         adoptDiscoveries(message.discoveries);
         onDrawn?.(run);
       } else if (message.kind === 'calling') lastCall.note(message.sentence);
+      else if (message.kind === 'traced') options.hang?.onTraced(message.events);
       else if (message.kind === 'refused') settle(() => reject(new UsageError(message.reason)));
       else {
         const { kind: _, staysWith, ...simulated } = message;

@@ -16,10 +16,12 @@ import type { CaseOrder } from './case-pool-worker.js';
 import { overviewWatch } from './overview-watch.js';
 import { preparation, Progress } from './progress.js';
 import { watchLongEvents } from './recording/endless-calls.js';
-import { loadCatalogue, type Refusal, simulateCase, progressReporter } from './simulate-case.js';
+import { loadCatalogue, type Refusal, simulateCase, type Watching, progressReporter } from './simulate-case.js';
 import { startMeasuring } from './work.js';
 import { catchOutput } from '../output/program-output.js';
 import type { Catalogue } from '../../src/core/catalogue.js';
+import { EVENTS_IN_HANG_MAX } from './stall.js';
+import { unguarded } from '../../src/sim/guard/gate.js';
 
 export interface WorkOrder {
   /** `catalogueUrl` is a module that exports `catalogue`. */
@@ -27,6 +29,8 @@ export interface WorkOrder {
   readonly record: boolean;
   readonly keepsOutput: boolean;
   readonly overview?: boolean;
+  /** The run is known to hang in this event of the kernel. From there on, the trace is posted as it grows. */
+  readonly hangsIn?: number | undefined;
   readonly progress: SharedArrayBuffer;
 }
 
@@ -43,6 +47,8 @@ export type FromWorker =
       /** The address of its catalogue, if it goes on to take orders for reruns. */
       readonly staysWith?: string;
     }
+  /** The next part of the trace. See `WorkOrder.hangsIn`. */
+  | { readonly kind: 'traced'; readonly events: readonly TraceEvent[] }
   /** The current event lasts long, and makes calls of I/O. */
   | { readonly kind: 'calling'; readonly sentence: string }
   /** The catalogue does not have the parts of the case, or the package is damaged. */
@@ -87,6 +93,25 @@ function takeReruns(trackers: Loaded['trackers']): void {
   });
 }
 
+function postingTrace(hangsIn: number): Pick<Watching, 'onProgress' | 'onRecorded'> {
+  const unposted: TraceEvent[] = [];
+  let isHanging = false;
+  let posts = 0;
+  const post = (): void => unguarded(() => parentPort?.postMessage({ kind: 'traced', events: unposted.splice(0) } satisfies FromWorker));
+  return {
+    onProgress(events, simMicros, node) {
+      progress.write(events, simMicros, node);
+      isHanging ||= events >= hangsIn;
+      if (isHanging && unposted.length > 0) post();
+    },
+    onRecorded(event) {
+      if (isHanging && ++posts > EVENTS_IN_HANG_MAX) return;
+      unposted.push(event);
+      if (isHanging) post();
+    },
+  };
+}
+
 async function perform(work: WorkOrder['work']): Promise<FromWorker> {
   // Only a recorded run names lines of code.
   if (order.record) process.setSourceMapsEnabled(true);
@@ -108,6 +133,7 @@ async function perform(work: WorkOrder['work']): Promise<FromWorker> {
     record: order.record,
     ...(order.keepsOutput && { onOutput: (printed: Printed) => void output.push(printed) }),
     onProgress: progressReporter(progress),
+    ...(order.hangsIn !== undefined && postingTrace(order.hangsIn)),
   });
   if (typeof simulated === 'string') return { kind: 'refused', reason: simulated };
   const overview = simulated.run.verdict === 'pass' ? watch?.overviewOf(simulated.run) : undefined;

@@ -13,6 +13,7 @@ import { withSourceFiles } from './source-frames.js';
 import type { Simulated, SimulateOptions, Tracking } from '../../src/sim/simulate-options.js';
 import { type Catalogue, isBuiltIn } from '../../src/core/catalogue.js';
 import { UsageError } from '../../src/core/usage-error.js';
+import type { TraceListener } from '../../src/core/trace.js';
 
 /** Why a case cannot be run at all, in words. */
 export type Refusal = string;
@@ -57,6 +58,8 @@ export type Watching = Pick<
     readonly trackers?: readonly LateTracker[];
     /** What is wanted of TLC, if the run needs it. With `later`, the caller gets the `steps`, to have those of many runs judged at once. */
     readonly tlc?: 'reasons' | 'verdict' | 'later';
+    /** Gets each event of a recorded run as it happens. */
+    readonly onRecorded?: TraceListener;
     /** See `RunSpecsOptions`. */
     readonly skipsPaths?: boolean;
   };
@@ -78,7 +81,7 @@ export interface SimulatedCase extends Simulated {
 export async function simulateCase(
   run: Case,
   catalogue: Catalogue,
-  { judged = true, batched = false, newObservers, trackers: own, tlc = 'reasons', skipsPaths = false, ...watching }: Watching,
+  { judged = true, batched = false, newObservers, trackers: own, tlc = 'reasons', skipsPaths = false, onRecorded, ...watching }: Watching,
 ): Promise<SimulatedCase | Refusal> {
   const scenario = catalogue.scenarios.find(({ id }) => id === run.scenario);
   if (scenario === undefined) return `there is no scenario '${run.scenario}'`;
@@ -98,7 +101,7 @@ export async function simulateCase(
       faults: catalogue.faults,
       isBuiltIn: isBuiltIn(catalogue, run.scenario),
       ...(bug === undefined ? {} : { parts: bug.parts(scenario.parts) }),
-      ...(watching.record === true ? recordingOf(scenario, catalogue, isBuiltIn(catalogue, run.scenario)) : {}),
+      ...(watching.record === true ? recordingOf(scenario, catalogue, isBuiltIn(catalogue, run.scenario), onRecorded) : {}),
       // Otherwise a scenario that keeps no logs would print in every rerun.
       ...(watching.prints !== true && { onOutput: () => undefined }),
       ...watching,

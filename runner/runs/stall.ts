@@ -76,3 +76,6 @@ export class Stall {
     return this.#busyMs >= boundMs || this.#wallMs >= WALL_FACTOR * boundMs;
   }
 }
+
+/** A page shows at most so many events of a loop that never ends. */
+export const EVENTS_IN_HANG_MAX = 200;

@@ -36,7 +36,10 @@ interface Recorded {
 const graphOf = ({ tracker }: SpecWay): StateGraph | undefined => (tracker !== undefined && 'graph' in tracker ? tracker.graph : undefined);
 
 /** What TLC needs of a run, and may change. */
-export type Concluded = Pick<Run, 'verdict' | 'violations' | 'reason' | 'spec' | 'caveats' | 'thrown' | 'assertion'>;
+export type Concluded = Pick<
+  Run,
+  'verdict' | 'violations' | 'reason' | 'spec' | 'caveats' | 'thrown' | 'isUnhandledRejection' | 'assertion'
+>;
 
 export class RunSpecs implements RunConformance {
   readonly graphs: Conformance;
@@ -138,7 +141,7 @@ export class RunSpecs implements RunConformance {
     }
     const after = verdictAfter(run.verdict, judgements, this.#eventOf);
     if (after !== undefined) {
-      const { reason: _reason, thrown: _thrown, assertion: _assertion, ...rest } = run;
+      const { reason: _reason, thrown: _thrown, assertion: _assertion, isUnhandledRejection: _isRejection, ...rest } = run;
       return { ...rest, spec, ...after } as R;
     }
     const ofTlc = [...judgements, ...reasons].flatMap((judgement) => violationsOf(judgement, this.#eventOf));

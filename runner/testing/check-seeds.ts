@@ -17,7 +17,7 @@ import { parseSeed, seedAfter } from '../cases/seed.js';
 import { type CaseVerdict, failsAlike, verdictOf } from '../runs/case-verdict.js';
 import { startBusyClock } from '../runs/run-limit.js';
 import { cpuMs } from '../runs/stall.js';
-import { prepareHere, rerunHere, runHere } from './run-here.js';
+import { prepareHere, rerunHere, runHere, traceUntilHangHere } from './run-here.js';
 import { differedTwice, passedAtFirst, passedTwice, type SharedModules } from './unrepeated.js';
 import { Unmet } from '../runs/unmet.js';
 import { WaitingRuns } from './waiting-runs.js';
@@ -60,6 +60,8 @@ export interface SeedFailure {
   readonly tried: number;
   readonly run: Run;
   readonly trace: readonly TraceEvent[];
+  /** For a run that was terminated, which has no trace: its events up to the hang. */
+  readonly beforeHang?: readonly TraceEvent[];
   readonly shrunk: Shrunk | undefined;
   /** Made from the trace alone when absent. */
   readonly explanation?: Explanation;
@@ -168,6 +170,8 @@ export interface TestContext {
   /** Called with what concerns the runs together, and so many of them. */
   readonly onCaveat?: (caveat: Caveat, runs: number) => void;
   readonly sharedModules?: SharedModules | undefined;
+  /** Runs in place of all seeds and kept cases. */
+  readonly given?: { readonly address: string; readonly run: Case } | undefined;
   /** Ids of the invariants that come from the config, and may well concern only other tests. */
   readonly configInvariants?: readonly string[];
 }
@@ -189,6 +193,7 @@ export async function checkSeeds(
   await prepareHere(scenario, {
     firstRun: { ...(label !== undefined && { randomLabel: `${label} first` }), ran: (run) => void ran.push(run) },
   });
+  if (context.given !== undefined) return failureOfGiven(context.given, scenario, context);
   // A second run counts only if it fails.
   const first = ran.at(-1);
   const failure = await failingSeeds(scenario, seeds, label, { ...options, isSingle: seedVariableOf(environment) !== undefined }, context);
@@ -203,6 +208,16 @@ export async function checkSeeds(
   if (first === undefined || mayNeedFaults || (first.verdict !== 'pass' && !hasFirstRunFailed(first))) return undefined;
   const ofFirst = await failureOf(first, scenario, false, true, context);
   return ofFirst && { seed: seeds.find((entry) => !isCaseFile(entry)) ?? 0, tried: seeds.length, isFirst: true, ...ofFirst };
+}
+
+async function failureOfGiven(
+  { address, run }: NonNullable<TestContext['given']>,
+  scenario: Scenario,
+  context: TestContext,
+): Promise<SeedFailure | undefined> {
+  const first = (await runHere(run, { scenario, faults: allFaults, onOutput: context.onOutput })).run;
+  const failure = await failureOf(first, scenario, false, false, context);
+  return failure && { seed: run.seed, tried: 1, file: address, ...failure };
 }
 
 /** The distinct failures of one test. */
@@ -317,9 +332,10 @@ async function failureOf(
   isChecked: boolean,
   shrinks: boolean,
   { sharedModules: shared, onCaveat }: TestContext,
-): Promise<Pick<SeedFailure, 'run' | 'trace' | 'shrunk' | 'explanation' | 'unrepeated'> | undefined> {
-  // It would hang again, and nothing is recorded of a run that was terminated.
-  if (first.verdict === 'hang') return { run: first, trace: [], shrunk: undefined };
+): Promise<Pick<SeedFailure, 'run' | 'trace' | 'beforeHang' | 'shrunk' | 'explanation' | 'unrepeated'> | undefined> {
+  // Each further run would hang again, so it is neither shrunk nor explained.
+  if (first.verdict === 'hang')
+    return { run: first, trace: [], beforeHang: await traceUntilHangHere(first, { scenario, faults: allFaults }), shrunk: undefined };
   const passed = first.verdict === 'pass';
   // A module that has kept the random ids of the run would reject them the second time.
   if (passed && (!isChecked || shared?.hasUsedRandomness() === true)) return undefined;

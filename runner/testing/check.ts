@@ -2,7 +2,7 @@
 import { dirname } from 'node:path';
 import { checkTestOptions, type OptionNames } from '../../src/core/options.js';
 import type { Printed } from '../../src/core/printed-output.js';
-import type { Caveat, Run, Seed } from '../../src/core/run.js';
+import type { Case, Caveat, Run, Seed } from '../../src/core/run.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { withoutSecrets } from '../../src/core/secrets/known-secrets.js';
 import type { TraceEvent } from '../../src/core/trace.js';
@@ -23,6 +23,8 @@ import { assertionIn } from '../../reports/headline.js';
 import { forRunner } from '../../src/node/assertions/failed-assertions.js';
 import { SimulationFailure } from './simulation-failure.js';
 import type { SharedModules } from './unrepeated.js';
+import { type Variables, withVariables } from '../../reports/shell-command.js';
+import { isPowerShell } from '../output/shell.js';
 
 export interface CheckOptions extends SeedOptions, Omit<SimulationOptions, 'faults' | 'needsPassingRun'> {}
 
@@ -57,6 +59,19 @@ function throwMasked(error: unknown): never {
     error.message = withoutSecrets(error.message);
   }
   throw error;
+}
+
+/** Loaded only for a failure, or for a command of its page. */
+const testPage = () => import('./test-page.js');
+
+/** The case that KELPIE_CASE names, if it belongs to this simulation. The other tests run as usual. */
+async function givenCaseOf(name: string, scenario: Scenario): Promise<{ address: string; run: Case; variables: Variables } | undefined> {
+  const { KELPIE_CASE: address = '', KELPIE_WITHOUT_FAULTS: without = '' } = process.env;
+  if (address === '' && without !== '') throw new UsageError('KELPIE_WITHOUT_FAULTS needs KELPIE_CASE; set that to a page or a case file');
+  const run = address === '' ? undefined : await (await testPage()).givenCase(address, scenario);
+  if (run === undefined) return undefined;
+  console.warn(`${name}: only the case in ${address} runs, because KELPIE_CASE names it`);
+  return { address, run, variables: { KELPIE_CASE: address, ...(without !== '' && { KELPIE_WITHOUT_FAULTS: without }) } };
 }
 
 /**
@@ -112,12 +127,15 @@ export function checkOf(
     tuneEngine(1);
     const { scenario: own, configInvariants } = await withConfig(await besideTest(file), file).catch(throwMasked);
     const loaded = isVariant(given) ? own : await withFreshModules(own, file);
-    const failure = await checkSeeds(test.runs?.adapt(loaded) ?? loaded, options, process.env, { ...context, configInvariants }).catch(
-      (error: unknown) => {
-        printOutput();
-        throwMasked(error);
-      },
-    );
+    const givenCase = await givenCaseOf(name, scenario).catch(throwMasked);
+    const failure = await checkSeeds(test.runs?.adapt(loaded) ?? loaded, options, process.env, {
+      ...context,
+      configInvariants,
+      given: givenCase,
+    }).catch((error: unknown) => {
+      printOutput();
+      throwMasked(error);
+    });
     if (failure === undefined) {
       printOutput();
       caveats.add(test.runs?.caveats());
@@ -129,11 +147,15 @@ export function checkOf(
     const assertion = test.printsDiffs === true && failure.others === undefined ? assertionIn(failed) : undefined;
     const compared = assertion && forRunner(assertion);
     const reportOf = async (one: SeedFailure): Promise<string> => {
-      const again = test.again(one.file === undefined ? one.seed : undefined);
-      const report = [failureMessage(name, one, again, compared?.details)];
+      const ofSeed = one.file === undefined ? test.again(one.seed) : undefined;
+      const ofTest = test.again(undefined);
+      const again = ofSeed ?? withVariables(givenCase?.variables ?? {}, ofTest, isPowerShell());
+      const module = source === file ? undefined : source;
+      const page = await (await testPage()).offerPage(one, { file, scenario, module, ofTest, ofSeed });
+      const report = [failureMessage(name, one, again, compared?.details), page];
       if (one.file === undefined && one.run.verdict !== 'nondeterminism') {
         const { offerCase } = await import('./kept-cases.js');
-        report.push(...(await offerCase(one, { file, module: source === file ? undefined : source, again })));
+        report.push(...(await offerCase(one, { file, module, again })));
       }
       return report.join('\n');
     };

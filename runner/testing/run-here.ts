@@ -23,6 +23,7 @@ import type { Rerun, Variation } from '../runs/reruns.js';
 import { preparation } from '../runs/progress.js';
 import { ownPartsOf } from '../cases/built-in.js';
 import { withImports } from './vitest-modules.js';
+import type { TraceEvent, TraceListener } from '../../src/core/trace.js';
 
 // Simulations of a test file run through this module, with `simTest` or with `simulate`.
 guardVitestImports();
@@ -40,6 +41,8 @@ export interface HereOptions extends Variation, Pick<SimulateOptions, 'listeners
   readonly onOutput?: ((printed: Printed) => void) | undefined;
   /** Takes the steps that TLC has to judge, to start it once for many runs. A pass is then without TLC's verdict. */
   readonly forTlc?: ((run: Run, steps: readonly SpecSteps[], mappings: readonly Mapping[]) => void) | undefined;
+  /** Gets each event of a recorded run as it happens. */
+  readonly onRecorded?: TraceListener;
   readonly endsAt?: NonNullable<SimulateOptions['endsAt']>;
 }
 
@@ -88,6 +91,24 @@ export function rerunHere(
   });
 }
 
+/** The events of a run before it was terminated. It runs again with recording, and is terminated sooner, since its hang is known. */
+export function traceUntilHangHere(
+  { case: run, events, simMicros, traceEvents }: Run,
+  options: HereOptions,
+): Promise<readonly TraceEvent[]> {
+  return inTurn(async () => {
+    const trace: TraceEvent[] = [];
+    const { hungAt } = preparation;
+    preparation.hungAt = { events, simMicros, node: '' };
+    try {
+      await simulateHere(run, { ...options, record: true, onRecorded: (event) => void (event.index < traceEvents && trace.push(event)) });
+    } finally {
+      preparation.hungAt = hungAt;
+    }
+    return trace;
+  });
+}
+
 /** Learns what a scenario is made of, before its first case is drawn. */
 export function prepareHere(scenario: Scenario, discovered?: Discovered): Promise<void> {
   const { progress } = preparation;
@@ -127,13 +148,13 @@ const isConsoleMocked = (): boolean => Object.values(console).some((method) => t
 
 async function simulateHere(
   run: Case,
-  { scenario, faults, record = false, onOutput, forTlc, ...variation }: HereOptions,
+  { scenario, faults, record = false, onOutput, forTlc, onRecorded, ...variation }: HereOptions,
   limit?: LimitWatch,
 ): Promise<Simulated> {
   const { mappings, events } = await ownPartsOf(scenario);
   const specs = mappings.length === 0 ? undefined : await specsOf(mappings, run);
   const conformance = specs && { conformance: specs.conformance, witnesses: specs.witnesses(record) };
-  const recording = record ? { record, ...recordingOf(scenario, { events }) } : {};
+  const recording = record ? { record, ...recordingOf(scenario, { events }, false, onRecorded) } : {};
   const simulated = await surrounded(scenario, (watching) =>
     simulate(run, {
       scenario,

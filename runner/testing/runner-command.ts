@@ -2,6 +2,7 @@
 import { relative } from 'node:path';
 import { pathWord, powerShellCommand, shellCommand } from '../../reports/shell-command.js';
 import type { Seed } from '../../src/core/run.js';
+import { isPowerShell } from '../output/shell.js';
 
 /** Vitest joins the names of suites and tests with a space when it filters, and with ` > ` when it prints. */
 const SEPARATOR = ' (> )?';
@@ -33,8 +34,7 @@ export function runnerWords(): readonly string[] {
 /** @param seed undefined runs all seeds and kept cases. */
 export function commandOf(words: readonly string[], file: string, seed: Seed | undefined, flags: readonly string[] = []): string {
   const path = pathWord(relative(process.cwd(), file).replaceAll('\\', '/'));
-  // Git Bash sets SHELL.
-  const format = process.platform === 'win32' && process.env['SHELL'] === undefined ? powerShellCommand : shellCommand;
+  const format = isPowerShell() ? powerShellCommand : shellCommand;
   return format([...(seed === undefined ? [] : [`KELPIE_SEED=${seed}`]), ...words, path, ...flags]);
 }
 

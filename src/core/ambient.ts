@@ -1,5 +1,6 @@
 /** What a simulated process gets in place of the time, randomness and other globals of its platform. */
 import type { Random, Timer } from './ports.js';
+import type { CallTracker } from './calls.js';
 
 /**
  * `adopt`: the simulation serves time and randomness, so ordinary packages run unmodified. `strict`: they are refused, which proves that a
@@ -35,6 +36,8 @@ export interface Ambient {
   readonly machine?: string;
   /** The program reads a clock. A loop that does so again and again takes time. */
   readonly readsClock?: () => void;
+  /** Only in recorded runs. */
+  readonly calls?: Pick<CallTracker, 'delivers' | 'receives'> | undefined;
   /** The program calls `sim.assert`. */
   readonly asserts?: () => void;
   /** The process is busy for this time: its clocks advance at once, and nothing of it runs until the world has caught up. */

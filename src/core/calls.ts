@@ -12,6 +12,12 @@ export interface CallTracker {
   endless?(): string | undefined;
   /** The running process schedules its own continuation, such as a timer or the completion of a disk operation. */
   scheduled(event: object): void;
+  /** A fault makes this timer fire before its deadline, which is in the running time of its process. */
+  firesEarly?(event: object, deadline: Micros): void;
+  /** The current event delivers something from a thread or process of the same machine, so it is no timer of the program. */
+  delivers?(): void;
+  /** The running process receives this message from a thread or process of the same machine. */
+  receives?(message: unknown): void;
   /** The kernel is about to run this event. */
   runs(event: { readonly at: Micros }): void;
   /** Nothing holds the event back any more, so its process begins with it now. */

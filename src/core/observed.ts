@@ -7,16 +7,16 @@ export interface Access {
   readonly writes?: readonly string[];
 }
 
-/** Something that is no event of the trace: an operation on a file, the expiry of a key, a timer or an abort. */
+/** Something that is no event of the trace: an operation on a file, the expiry of a key, a timer, an abort or a thread's message. */
 export interface Note extends Access {
   readonly at: Micros;
   readonly node: NodeId;
   /** `unsynced` changes a file or a name, and `sync` makes the changes of the same data durable. A `turn` touches no data. */
   readonly kind: 'read' | 'unsynced' | 'sync' | 'expiry' | 'turn';
-  /** On a file, such as `read` or `rename`; or `abort`. */
+  /** On a file, such as `read` or `rename`; or `abort` or `message`. */
   readonly operation?: string;
   readonly path?: string;
-  /** Of a timer that has fired noticeably late. */
+  /** How late a timer has fired, if that is noticeable. Negative for an early one. */
   readonly lateMicros?: Micros;
   readonly words: string;
   readonly source?: string | undefined;

@@ -130,6 +130,8 @@ export interface Case {
   /** Gives `Math.random` and `crypto` other values than the same seed has in another test, with which this one shares modules. */
   readonly randomLabel?: string;
   readonly faults: readonly FaultDraw[];
+  /** Labels of those of its faults that are switched off. They begin and heal, so the schedule stays, but they do nothing. */
+  readonly disabled?: readonly string[];
   /** The effects that the faults may have on each host. All when absent. */
   readonly effectLimits?: EffectLimits;
   readonly network: NetworkShape;
@@ -382,6 +384,8 @@ export interface Run {
   readonly reason?: string;
   /** The name and any code of the uncaught error that has ended the run, such as `Error ENOENT`. */
   readonly thrown?: string;
+  /** Present if nothing has thrown that error: a promise was rejected with it, and had no handler. */
+  readonly isUnhandledRejection?: true;
   /** Present if that error is a failed assertion. */
   readonly assertion?: FailedAssertion & { readonly host: string };
   readonly violations: readonly Violation[];

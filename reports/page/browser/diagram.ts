@@ -8,7 +8,8 @@ import type { Span, SpanKind } from '../spans.js';
 import { roughly } from '../../../src/core/trace.js';
 import { seconds } from '../times.js';
 import { drawing, element } from './dom.js';
-import { inOrder, kindOf, laneName } from './lanes.js';
+import { inOrder, kindOf } from './lanes.js';
+import { laneName } from '../opened-page.js';
 
 /** A pause between two rows that deserves a line of its own. */
 const GAP_MICROS = 20_000;
@@ -18,11 +19,19 @@ const TAIL = 26;
 /** Of a label to each side, as in style.css; the failure has more. */
 const LABEL_PADDING = 9;
 const CHAIN_MAX = 60;
+/** A click this near to the line of a lane means its host. */
+const LANE_REACH = 12;
+/** The details have the others. */
+const REST_LINES_MAX = 6;
 const OWNERS = 4;
 /** More lanes are only as wide as their names, so that all fit into the window. */
 const WIDE_LANES_MAX = 5;
 
 const STRIKES: ReadonlySet<string> = new Set(['kill', 'crash', 'pause', 'stop']);
+
+const WORDS_LENGTH_MAX = 240;
+
+const cut = (words: string): string => (words.length <= WORDS_LENGTH_MAX ? words : `${words.slice(0, WORDS_LENGTH_MAX)}…`);
 
 /** In pixels. A name wraps after a hyphen, and anywhere if it is very long. */
 const narrowWidthOf = (host: string): number =>
@@ -61,7 +70,10 @@ export class Diagram {
     this.rows = rows;
     const { hosts } = this.#facts;
     this.#lanes =
-      lanes ?? (havePeers(lines) ? [...new Set([...lanesOf(lines), ...hosts])] : inOrder([...rows.map(({ host }) => host), ...hosts]));
+      lanes ??
+      (havePeers(lines)
+        ? [...new Set([...lanesOf(lines), ...hosts, ...rows.map(({ host }) => host)])]
+        : inOrder([...rows.map(({ host }) => host), ...hosts]));
     const isNarrow = this.#lanes.length > (havePeers(lines) ? 1 : WIDE_LANES_MAX);
     const widths = this.#lanes.slice(0, -1).map(narrowWidthOf);
     this.root.classList.toggle('narrow', isNarrow);
@@ -121,7 +133,7 @@ export class Diagram {
   }
 
   #header(hasChances: boolean): HTMLElement {
-    const failedAt = this.#events.get(this.#facts.last)?.at ?? 0;
+    const { failureMicros: failedAt = -1, hasOwnHosts } = this.#facts;
     const lanes = this.#lanes.map((host) => {
       const faults = this.#facts.faults.filter(
         ({ hosts, fromMicros, toMicros }) => hosts.includes(host) && fromMicros <= failedAt && failedAt <= toMicros,
@@ -137,15 +149,15 @@ export class Diagram {
       return element(
         'div',
         {},
-        element('bdi', {}, laneName(host)),
-        element('small', {}, element('span', { class: 'kind' }, kindOf(host)), struck),
+        element('bdi', { title: laneName(host) }, laneName(host)),
+        element('small', {}, element('span', { class: 'kind' }, hasOwnHosts && host !== '' ? '' : kindOf(host)), struck),
       );
     });
     const chance = element('small', { title: 'How many runs fail that continue from here with new random choices' }, 'fails from here');
     return element(
       'div',
       { class: 'lanes' },
-      element('div', {}, element('small', {}, 'simulated seconds')),
+      element('div', {}, element('small', { title: 'Simulated time runs down' }, 'seconds ↓')),
       element('div', {}, hasChances ? chance : undefined),
       ...lanes,
     );
@@ -155,21 +167,24 @@ export class Diagram {
     const { last, isShown, witnesses } = this.#facts;
     const fails = event.index === last && isShown;
     const lane = this.#lanes.indexOf(event.host);
-    const { request, opens, source, rest = [], notes = [], mark } = event.line ?? {};
+    const [words = '', ...further] = event.words.split('\n');
+    const { request, opens, source, rest = further, notes = [], mark } = event.line ?? {};
+    // The failure's own message has a pane.
+    const shownRest =
+      fails && this.#facts.message.length > 0 ? [] : rest.length > REST_LINES_MAX ? [...rest.slice(0, REST_LINES_MAX), '…'] : rest;
     const tag =
       request === undefined
         ? undefined
         : element('b', { class: `request request${request % OWNERS}` }, `${opens === true ? 'request ' : ''}${request}`);
-    const label = element('button', { type: 'button', class: 'what' }, tag, element('bdi', {}, event.words));
+    const label = element('button', { type: 'button', class: 'what' }, tag, element('bdi', {}, cut(words)));
     if (source !== undefined) label.append(' ', element('small', {}, source));
-    label.append(...rest.map((text) => element('span', { class: 'rest code' }, element('bdi', {}, text))));
+    label.append(...shownRest.map((text) => element('span', { class: 'rest code' }, element('bdi', {}, text))));
     label.append(...notes.map((note) => element('span', { class: 'note' }, element('bdi', {}, note))));
-    if (fails) label.append(element('em', {}, ' — here it shows'));
     label.setAttribute(
       'aria-label',
       `${seconds(event.at)} s, ${laneName(event.host)}: ${event.words}${fails ? '. Here the failure shows' : ''}`,
     );
-    const cell = element('div', { class: 'cell' }, label);
+    const cell = element('div', { class: event.isEffect === true ? 'cell effect' : 'cell' }, label);
     cell.style.gridColumn = `${lane + 3} / -1`;
     const chance = element('span', { class: 'chance' });
     const percent = this.#chanceAt(event.at);
@@ -186,8 +201,20 @@ export class Diagram {
       chance,
       cell,
     );
-    row.addEventListener('click', () => this.#onPick(event.index));
+    row.addEventListener('click', ({ target, clientX }) => {
+      const host = target instanceof Node && label.contains(target) ? event.host : (this.#hostAt(clientX) ?? event.host);
+      this.#onPick(host === event.host ? event.index : this.#events.nearest(event.at, host));
+    });
     return row;
+  }
+
+  /** Where the line of each lane is in the window. */
+  #laneXs(): readonly number[] {
+    return [...this.root.querySelectorAll('.lanes > div')].slice(2).map((head) => head.getBoundingClientRect().left + MARKER.x);
+  }
+
+  #hostAt(clientX: number): string | undefined {
+    return this.#lanes[this.#laneXs().findIndex((x) => Math.abs(x - clientX) <= LANE_REACH)];
   }
 
   /** In percent, at the latest moment that was tried before this one. */
@@ -196,15 +223,13 @@ export class Diagram {
     return point === undefined ? undefined : Math.round((100 * point.failing) / Math.max(1, point.runs));
   }
 
-  /** Draws all lines where the rows have come to stand. Call it again when the width changes. */
+  /** Draws all lines where the rows have come to stand. */
   draw(): void {
     const svg = this.root.querySelector('svg');
     if (svg === null || this.rows.length === 0) return;
     const frame = this.root.getBoundingClientRect();
     const rows = this.#rowElements().map((row) => row.getBoundingClientRect().top - frame.top + MARKER.y);
-    const heads = [...this.root.querySelectorAll('.lanes > div')]
-      .slice(2)
-      .map((head) => head.getBoundingClientRect().left - frame.left + MARKER.x);
+    const heads = this.#laneXs().map((x) => x - frame.left);
     const bottom = (this.#rowElements().at(-1)?.getBoundingClientRect().bottom ?? frame.bottom) - frame.top + TAIL;
     const places = new Places(this.rows, rows, heads, this.#lanes, bottom);
     svg.setAttribute('width', String(frame.width));

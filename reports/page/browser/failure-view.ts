@@ -1,10 +1,12 @@
-/** Arranges the parts of the page, and keeps them at the same event. */
-import { grouped } from '../../text.js';
+/** Arranges the parts of the page, and keeps them and the URL at the one selected event. */
+import { counted } from '../../text.js';
 import { causesOf } from '../causes-shown.js';
-import type { PageEvent } from '../event-table.js';
-import type { OpenedPage } from '../page-source.js';
-import { CasePanel } from './case-panel.js';
-import { commandBar } from './command-bar.js';
+import type { OpenedPage } from '../opened-page.js';
+import { Commands, settingNotes } from '../page-commands.js';
+import type { PageFacts } from '../page-facts.js';
+import { type Row, rowsOf, withRow } from '../story-rows.js';
+import { casePanel } from './case-panel.js';
+import { addressOf, copyable } from './copy.js';
 import { Details } from './details.js';
 import { Diagram } from './diagram.js';
 import { button, element } from './dom.js';
@@ -12,18 +14,23 @@ import { HistoryChart } from './history-chart.js';
 import { historyDrawing } from './history-drawing.js';
 import { Log } from './log.js';
 import { PassOverview } from './pass-overview.js';
-import { rowsOf } from '../story-rows.js';
 import { SideBySide } from './side-by-side.js';
+import { splitter } from './splitter.js';
 import { Strip } from './strip.js';
-import { summary } from './summary.js';
+import { messageOf, summary } from './summary.js';
 
-const LEVELS = ['Essentials', 'What else led there', 'Everything'] as const;
-const BESIDE = 'Beside a passing run';
+const LEVEL_NAMES = {
+  calls: 'The calls',
+  essentials: 'Essentials',
+  related: 'What else led there',
+  everything: 'Everything',
+  beside: 'Beside a passing run',
+} as const;
+export type Level = keyof typeof LEVEL_NAMES;
+
 const BAR_NAMES = { transaction: 'transaction', 'lock-wait': 'waits for a lock' } as const;
 /** Rows of `Everything` before and after the selected event; the log has the others. */
-const AROUND = 120;
-/** Width in pixels up to which style.css puts everything into one column. */
-const NARROW = 1_000;
+const AROUND = 100;
 
 export class FailureView {
   readonly root: HTMLElement;
@@ -32,197 +39,241 @@ export class FailureView {
   readonly #strip: Strip;
   readonly #details: Details;
   readonly #log: Log;
-  readonly #levels: readonly HTMLButtonElement[];
-  readonly #more = element('p', { class: 'more' });
-  readonly #scroller: HTMLElement;
+  /** Those that this page has. It opens on the first. */
+  readonly #levels: ReadonlyMap<Level, HTMLButtonElement>;
+  readonly #count = element('span', { class: 'more' });
+  readonly #scroller = element('div', { class: 'scroller', tabindex: 0, role: 'group', 'aria-label': 'Diagram' });
+  readonly #workbench = element('div', { class: 'workbench' });
   readonly #beside: SideBySide | undefined;
-  /** Of a run that has passed. */
+  /** Only a run that has passed has one. */
   readonly #overview: PassOverview | undefined;
   readonly #history: HistoryChart | undefined;
-  #level = 0;
-  #picked: number | undefined;
+  /** The rows of the level, without a selected event that it lacks. */
+  #rows: readonly Row[] = [];
+  #level: Level = 'everything';
+  #picked = -1;
 
-  constructor(page: OpenedPage, onRun: (source: string) => void) {
+  /** @param tools buttons for the top of the page */
+  constructor(page: OpenedPage, tools: readonly HTMLElement[]) {
     const { facts, events } = page;
     const pick = (index: number): void => this.pick(index);
+    const enter = (index: number): void => this.#enter(index);
+    const commands = new Commands(facts.commands, addressOf());
+    const witnesses = facts.story?.lines.filter(({ mark }) => mark === 'witness').map(({ index }) => index) ?? [];
+    const parting = facts.story?.parting;
     this.#page = page;
     this.#diagram = new Diagram(facts, events, pick);
     this.#strip = new Strip(facts, events, pick);
-    this.#details = new Details(events, pick, facts.commands.again);
-    this.#overview = facts.wholeRun && new PassOverview(page, facts.wholeRun, (index) => this.#enter(index));
-    this.#log = new Log(events, this.#overview === undefined ? facts.last : -1, pick, () => this.#filtered());
-    const marked = facts.story?.lines.filter(({ mark }) => mark === 'witness').map(({ index }) => index) ?? [];
-    const history = facts.workload && new HistoryChart(facts.workload, marked, (index) => this.#enter(index));
-    this.#history = history;
-    const parting = facts.story?.parting;
+    this.#details = new Details(page, commands, pick);
+    this.#log = new Log(page, pick, () => this.#filtered());
+    this.#overview = facts.wholeRun && new PassOverview(page, facts.wholeRun, enter);
+    this.#history = facts.workload && new HistoryChart(facts.workload, witnesses, enter);
     this.#beside = parting && new SideBySide(page, parting, pick);
-    this.#levels = [...LEVELS, ...(parting === undefined ? [] : [BESIDE])].map((name, level) =>
-      button({}, () => this.setLevel(level), name),
+    this.#levels = new Map(levelsOf(facts).map((level) => [level, button({}, () => this.setLevel(level), LEVEL_NAMES[level])]));
+    const panel = casePanel(facts, commands);
+    const top = this.#top(panel, tools);
+    this.#workbench.append(
+      ...(this.#overview === undefined ? [top, ...headOf(facts, pick)] : []),
+      ...this.#panes(),
+      commandBar(facts, commands),
     );
-    const owns = facts.spans.some(({ kind }) => kind === 'owns');
-    const legend = element(
-      'span',
-      { class: 'legend' },
-      'time runs down',
-      ...[...new Set(facts.story?.bars.map(({ kind }) => kind))].map((kind) =>
-        element('span', {}, element('i', { class: kind }), BAR_NAMES[kind]),
-      ),
-      ...(owns
-        ? [
-            element(
-              'span',
-              {},
-              element('i', { class: 'owner0' }),
-              element('i', { class: 'owner1' }),
-              `owns ${facts.subject ?? 'the subject'}`,
-            ),
-          ]
-        : []),
-      ...(facts.spans.some(({ kind }) => kind === 'waits')
-        ? [element('span', {}, element('i', { class: 'waits' }), 'waits for a response')]
-        : []),
+    const parts =
+      this.#overview === undefined
+        ? [this.#workbench, this.#history?.root]
+        : [top, this.#overview.root, this.#history?.root, this.#workbench];
+    this.root = element('div', { class: 'failure' }, ...parts, panel);
+  }
+
+  #top(panel: HTMLElement, tools: readonly HTMLElement[]): HTMLElement {
+    const link = (name: string, target: HTMLElement): HTMLElement => button({ class: 'link' }, () => target.scrollIntoView(), `${name} ↓`);
+    return element(
+      'nav',
+      { class: 'top', 'aria-label': 'Page' },
+      element('span', {}, element('b', {}, 'kelpie-dst'), ' ', element('bdi', {}, this.#page.facts.about.join(' · '))),
+      this.#history && link('History', this.#history.root),
+      this.#overview && link('Events', this.#workbench),
+      link('Faults and settings', panel),
+      ...tools,
     );
-    this.#scroller = element('div', { class: 'scroller', tabindex: 0, role: 'group', 'aria-label': 'Diagram' }, this.#diagram.root);
-    const left = element(
-      'section',
-      { class: 'left', 'aria-label': 'What happened, host by host' },
-      element(
-        'div',
-        { class: 'bar' },
-        this.#overview === undefined
-          ? element('span', { class: 'levels', role: 'group', 'aria-label': 'How much is shown' }, ...this.#levels)
-          : button({}, () => window.scrollTo(0, 0), '↑ Back to the whole run'),
-        history && button({}, () => history.root.scrollIntoView(), 'History'),
-        legend,
-      ),
-      this.#scroller,
-      this.#more,
-      this.#strip.root,
-    );
-    const right = element('div', { class: 'right' }, this.#details.root, this.#log.root);
-    this.root = element(
-      'div',
-      { class: 'failure' },
-      this.#overview?.root ?? summary(facts, pick),
-      ...(facts.history === undefined ? [] : [historyDrawing(facts.history)]),
-      this.#overview && history?.root,
-      element('main', {}, left, right),
-      facts.commands.again === '' ? '' : commandBar(facts.commands),
-      this.#overview === undefined ? history?.root : undefined,
-      new CasePanel(facts, onRun).root,
-    );
+  }
+
+  #panes(): readonly HTMLElement[] {
+    const levels = element('span', { class: 'levels', role: 'group', 'aria-label': 'How much is shown' }, ...this.#levels.values());
+    const back = button({}, () => window.scrollTo(0, 0), '↑ Back to the whole run');
+    const bar = element('div', { class: 'bar' }, this.#overview === undefined ? levels : back, this.#count, legendOf(this.#page.facts));
+    const left = element('section', { class: 'left', 'aria-label': 'What happened, host by host' }, bar, this.#scroller);
+    const right = element('div', { class: 'right' }, messageOf(this.#page.facts), this.#details.root, this.#strip.root);
+    const { root: log } = this.#log;
+    return [element('main', {}, left, splitter(right, 'left', 'the details'), right), splitter(log, 'top', 'the log'), log];
   }
 
   /** Call this when the page is in the document: lines are drawn where the text has come to stand. */
   open(): void {
-    const { wholeRun } = this.#page.facts;
-    this.#picked = wholeRun && (wholeRun.faults.find(({ fired }) => fired)?.event ?? 0);
-    this.fit();
-    this.setLevel(0);
-    if (this.#picked !== undefined) return this.pick(this.#picked);
-    this.#details.show(this.#page.facts.last);
-    this.#log.show(this.#diagram.rows, this.#page.facts.last);
-    this.#showFailure();
+    this.#drawCharts();
+    this.#readUrl();
+    window.addEventListener('hashchange', () => this.#readUrl());
+    window.addEventListener('resize', () => this.#drawCharts());
+    let width = this.#scroller.clientWidth;
+    new ResizeObserver(() => {
+      if (width === this.#scroller.clientWidth) return;
+      width = this.#scroller.clientWidth;
+      this.#draw();
+    }).observe(this.#scroller);
   }
 
   pick(index: number): void {
-    this.#picked = index;
-    this.#details.show(Math.round(index));
-    if (this.#level === 2 && !this.#diagram.rows.some((row) => row.index === index)) this.#draw();
-    else this.#diagram.pick(index);
-    this.#log.show(this.#diagram.rows, index);
+    this.#select(index);
+    this.#writeUrl();
   }
 
-  setLevel(level: number): void {
-    // Nothing led to a failure in a pass, so it only has all events.
-    this.#level = this.#overview === undefined ? Math.min(Math.max(level, 0), this.#levels.length - 1) : LEVELS.length - 1;
-    for (const [place, one] of this.#levels.entries()) one.setAttribute('aria-pressed', String(place === this.#level));
+  setLevel(level: Level): void {
+    if (!this.#levels.has(level)) return;
+    this.#level = level;
     this.#draw();
+    this.#writeUrl();
   }
 
   /** Selects the next or the previous event of the diagram. */
-  step(by: number): void {
-    const { rows } = this.#diagram;
-    const place = rows.findIndex(({ index }) => index === (this.#picked ?? this.#page.facts.last));
-    const next = rows[Math.min(Math.max(place + by, 0), rows.length - 1)];
+  step(by: 1 | -1): void {
+    const rows = this.#level === 'everything' ? this.#log.found : this.#rows;
+    const next = by === 1 ? rows.find(({ index }) => index > this.#picked) : rows.findLast(({ index }) => index < this.#picked);
     if (next !== undefined) this.pick(next.index);
   }
 
   pickCause(): void {
-    const event = this.#page.events.get(this.#picked ?? this.#page.facts.last);
-    const [cause] = event === undefined ? [] : causesOf(this.#page.events, event, 1);
+    const { events } = this.#page;
+    const event = events.get(this.#picked);
+    const [cause] = event === undefined ? [] : causesOf(events, event, 1);
     if (cause !== undefined) this.pick(cause.index);
   }
 
   pickFailure(): void {
-    this.pick(this.#page.facts.last);
-    this.#showFailure();
+    this.pick(this.#firstPick());
   }
 
   search(): void {
     this.#log.focus();
   }
 
-  /** Gives the diagram the height that the window has left. */
-  fit(): void {
-    this.#overview?.draw();
-    this.#history?.draw();
-    // Below the overview of a pass, the diagram has a screen of its own.
-    const above = this.#overview === undefined ? (this.root.querySelector('main')?.offsetTop ?? 0) : 0;
-    // In a narrow window, the log stands between the diagram and the commands.
-    const isWide = window.innerWidth > NARROW;
-    const taken = above + (isWide ? (this.root.querySelector<HTMLElement>('.commands')?.offsetHeight ?? 0) : 0);
-    this.root.style.setProperty('--room', `${Math.max(360, window.innerHeight - taken)}px`);
-    this.#diagram.draw();
-    if (this.#level === LEVELS.length) this.#beside?.draw();
-    this.#strip.draw(this.#diagram.rows);
+  #firstPick(): number {
+    const { facts, events } = this.#page;
+    if (facts.wholeRun !== undefined) return facts.wholeRun.faults.find(({ fired }) => fired)?.event ?? 0;
+    return facts.last === -1 ? events.length - 1 : facts.last;
+  }
+
+  /** What the URL lacks, or what this page does not have, is as in a page that was just opened. */
+  #readUrl(): void {
+    const state = new URLSearchParams(location.hash.slice(1));
+    const entry = this.#page.entry(Number(state.get('event') || Number.NaN));
+    const levels = [...this.#levels.keys()];
+    this.#level = levels.find((level) => level === state.get('view')) ?? levels[0] ?? 'everything';
+    this.#log.query = state.get('search') ?? '';
+    this.#picked = entry?.index ?? this.#firstPick();
+    this.#draw();
+    this.#select(this.#picked);
+    if (entry !== undefined) this.#workbench.scrollIntoView();
+  }
+
+  #writeUrl(): void {
+    const { query } = this.#log;
+    const state = new URLSearchParams({ event: String(this.#picked), view: this.#level, ...(query !== '' && { search: query }) });
+    history.replaceState(null, '', `#${state}`);
+  }
+
+  #select(index: number): void {
+    const has = (rows: readonly Row[]): boolean => rows.some((row) => row.index === index);
+    this.#picked = index;
+    this.#details.show(index);
+    this.#log.pick(index);
+    if (this.#level === 'beside' && !has(this.#rows)) this.#level = 'essentials';
+    else if (this.#level === 'beside') return this.#beside?.pick(index);
+    else if (has(this.#rows) && this.#diagram.rows === this.#rows) return this.#diagram.pick(index);
+    this.#draw();
   }
 
   /** Goes from the overview or the history to the events of a moment. */
   #enter(index: number): void {
-    if (!this.#diagram.rows.some((row) => row.index === index)) this.setLevel(LEVELS.length - 1);
+    if (!this.#rows.some((row) => row.index === index)) this.setLevel('everything');
     this.pick(index);
-    this.#diagram.root.querySelector(`[data-index="${index}"] .what`)?.scrollIntoView({ block: 'center', inline: 'center' });
-    this.root.querySelector('main')?.scrollIntoView();
+    this.#workbench.scrollIntoView();
   }
 
-  #rows(): readonly PageEvent[] {
+  #rowsOfLevel(): readonly Row[] {
     const { facts, events } = this.#page;
-    if (this.#level === 0 && facts.story !== undefined) return rowsOf(facts.story.lines, events);
-    if (this.#level < 2) return events.all(this.#level === 0 ? facts.events : facts.related);
+    if (this.#level === 'calls') return callRowsOf(this.#page);
+    if (this.#level === 'essentials') return rowsOf(facts.story?.lines ?? [], events);
+    if (this.#level === 'related') return events.all(facts.related);
+    if (this.#level === 'beside') return rowsOf(facts.story?.parting?.failing ?? []);
     const { found } = this.#log;
-    const place = found.findIndex(({ index }) => index >= (this.#picked ?? facts.last));
+    const place = found.findIndex(({ index }) => index >= this.#picked);
     const middle = place === -1 ? found.length : place;
     return found.slice(Math.max(0, middle - AROUND), middle + AROUND);
   }
 
   #draw(): void {
-    const beside = this.#level === LEVELS.length ? this.#beside : undefined;
+    for (const [level, control] of this.#levels) control.setAttribute('aria-pressed', String(level === this.#level));
+    const beside = this.#level === 'beside' ? this.#beside : undefined;
     const shown = beside?.root ?? this.#diagram.root;
     if (this.#scroller.firstChild !== shown) this.#scroller.replaceChildren(shown);
-    this.#more.hidden = beside !== undefined;
-    if (beside !== undefined) return beside.draw();
-    const rows = this.#rows();
-    this.#diagram.show(rows, this.#picked);
+    this.#rows = this.#rowsOfLevel();
+    const rows = withRow(this.#rows, this.#page.entry(this.#picked));
+    if (beside === undefined) this.#diagram.show(rows, this.#picked);
+    else beside.draw(this.#picked);
     this.#strip.draw(rows);
-    const total = grouped(this.#page.events.length);
-    const next = LEVELS[this.#level + 1];
-    this.#more.replaceChildren(
-      `${rows.length} of ${total} events. `,
-      next === undefined
-        ? 'The log has the others.'
-        : button({}, () => this.setLevel(this.#level + 1), this.#level === 0 ? 'Show what else led there' : 'Show everything'),
-    );
-    if (this.#level > 0) this.#showFailure();
+    this.#log.mark(this.#level === 'everything' ? [] : this.#rows);
+    this.#count.textContent = beside === undefined ? `${rows.length} of ${counted(this.#page.entries.length, 'event')}` : '';
+  }
+
+  #drawCharts(): void {
+    this.#overview?.draw();
+    this.#history?.draw();
   }
 
   #filtered(): void {
-    if (this.#level === 2) this.#draw();
+    if (this.#level === 'everything') this.#draw();
+    this.#writeUrl();
   }
+}
 
-  /** The failure is the last row, and a long diagram begins far above it. */
-  #showFailure(): void {
-    if (this.#picked === undefined)
-      this.#diagram.root.querySelector('.fails .what')?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
-  }
+/** Nothing led to a failure in a pass, and a run that was terminated has no story. */
+function levelsOf({ wholeRun, story, calls }: PageFacts): readonly Level[] {
+  if (wholeRun !== undefined) return ['everything'];
+  const hasStory = story !== undefined && story.lines.length > 0;
+  const has: Record<Level, boolean> = {
+    calls: calls.length > 0,
+    essentials: hasStory,
+    related: hasStory,
+    everything: true,
+    beside: story?.parting !== undefined,
+  };
+  return (Object.keys(has) as Level[]).filter((level) => has[level]);
+}
+
+/** With the failure, if an event shows it. */
+function callRowsOf({ facts, events }: OpenedPage): readonly Row[] {
+  const rows = facts.calls.flatMap(({ index, isEffect }) => events.all([index]).map((event) => ({ ...event, isEffect })));
+  return withRow(rows, facts.isShown ? events.get(facts.last) : undefined);
+}
+
+function headOf(facts: PageFacts, onPick: (index: number) => void): readonly HTMLElement[] {
+  const head = element('div', { class: 'heading' }, summary(facts, onPick), facts.history && historyDrawing(facts.history));
+  return [head, splitter(head, 'bottom', 'the summary')];
+}
+
+function legendOf({ story, spans, subject }: PageFacts): HTMLElement {
+  const key = (words: string, ...colours: readonly string[]): HTMLElement =>
+    element('span', {}, ...colours.map((name) => element('i', { class: name })), words);
+  return element(
+    'span',
+    { class: 'legend' },
+    element('span', { class: 'cause', title: 'A blue time marks an event that led to the selected one' }, 'causes'),
+    ...[...new Set(story?.bars.map(({ kind }) => kind))].map((kind) => key(BAR_NAMES[kind], kind)),
+    spans.some(({ kind }) => kind === 'owns') ? key(`owns ${subject ?? 'the subject'}`, 'owner0', 'owner1') : undefined,
+    spans.some(({ kind }) => kind === 'waits') ? key('waits for a response', 'waits') : undefined,
+  );
+}
+
+function commandBar(facts: PageFacts, { again }: Commands): HTMLElement {
+  const notes = settingNotes(facts.commands).map((note) => element('small', {}, note));
+  return element('div', { class: 'commands' }, element('b', {}, 'Run it again'), copyable(again), ...notes);
 }

@@ -9,7 +9,6 @@ const KINDS: readonly (readonly [RegExp, string])[] = [
 ];
 
 export const kindOf = (host: string): string => KINDS.find(([names]) => names.test(host))?.[1] ?? '';
-export const laneName = (host: string): string => (host === '' ? 'world' : host);
 
 const rankOf = (host: string): number => {
   const rank = KINDS.findIndex(([names]) => names.test(host));

@@ -1,6 +1,6 @@
 /** Opens the page that this script is in. */
 import type { HistoryResult } from '../history-page.js';
-import { openSource } from '../page-source.js';
+import { OpenedPage } from '../opened-page.js';
 import { button, element, unpacked } from './dom.js';
 import { FailureView } from './failure-view.js';
 import { historyView } from './history-drawing.js';
@@ -9,9 +9,11 @@ const KEYS: readonly (readonly [string, string])[] = [
   ['↑ ↓', 'event before, after'],
   ['←', 'its cause'],
   ['f', 'the failure'],
+  ['0', 'the generated calls'],
   ['1 2 3', 'how much is shown'],
   ['4', 'beside a passing run'],
   ['/', 'search'],
+  ['Enter', 'in the search: the next match'],
   ['t', 'light or dark'],
   ['?', 'these keys'],
 ];
@@ -33,24 +35,13 @@ const keys = element(
   button({ autofocus: true }, () => keys.close(), 'Close'),
 );
 
-function show(source: string, original: string): void {
-  const page = openSource(source);
-  const { scenario, seed, bug } = page.facts.case;
-  const about = [`scenario ${scenario}`, `seed ${seed}`, ...(bug === undefined ? [] : [`with the known bug ${bug}`])];
-  const back =
-    source === original ? undefined : button({ class: 'primary' }, () => show(original, original), 'Back to the original failure');
-  view = new FailureView(page, (next) => show(next, original));
-  const top = element(
-    'nav',
-    { class: 'top', 'aria-label': 'Page' },
-    element('span', {}, element('b', {}, 'kelpie-dst'), ' ', element('bdi', {}, about.join(' · '))),
-    back,
+function show(source: string): void {
+  view = new FailureView(new OpenedPage(source), [
     button({ title: 'Keys (?)', 'aria-label': 'Keys' }, () => keys.showModal(), '?'),
     button({ title: 'Light or dark (t)', 'aria-label': 'Light or dark' }, switchTheme, '◐'),
-  );
-  root.replaceChildren(top, view.root, keys);
+  ]);
+  root.replaceChildren(view.root, keys);
   view.open();
-  window.scrollTo(0, 0);
 }
 
 const ACTIONS: Readonly<Record<string, (shown: FailureView) => void>> = {
@@ -61,10 +52,11 @@ const ACTIONS: Readonly<Record<string, (shown: FailureView) => void>> = {
   ArrowLeft: (shown) => shown.pickCause(),
   f: (shown) => shown.pickFailure(),
   '/': (shown) => shown.search(),
-  '1': (shown) => shown.setLevel(0),
-  '2': (shown) => shown.setLevel(1),
-  '3': (shown) => shown.setLevel(2),
-  '4': (shown) => shown.setLevel(3),
+  '0': (shown) => shown.setLevel('calls'),
+  '1': (shown) => shown.setLevel('essentials'),
+  '2': (shown) => shown.setLevel('related'),
+  '3': (shown) => shown.setLevel('everything'),
+  '4': (shown) => shown.setLevel('beside'),
   t: switchTheme,
   '?': () => keys.showModal(),
 };
@@ -81,13 +73,10 @@ document.addEventListener('keydown', (event) => {
   event.preventDefault();
   act(view);
 });
-window.addEventListener('resize', () => view?.fit());
 
 async function open(): Promise<void> {
-  if (document.getElementById('history') === null) {
-    const source = await unpacked('failure');
-    show(source, source);
-  } else root.replaceChildren(...historyView(JSON.parse(await unpacked('history')) as HistoryResult));
+  if (document.getElementById('history') === null) show(await unpacked('failure'));
+  else root.replaceChildren(...historyView(JSON.parse(await unpacked('history')) as HistoryResult));
 }
 
 open().catch((error: unknown) => {

@@ -4,7 +4,7 @@ import type { CheckedInvariant, Checks, Outcome } from '../../overview/overview.
 import { checksText, invariantsText, tlcInvariantsText, kindsText, nameOf, OUTCOME_WORDS, outcomesText } from '../../overview/sentences.js';
 import { timelineOf } from '../../overview/timeline.js';
 import { counted, grouped } from '../../text.js';
-import type { OpenedPage } from '../page-source.js';
+import type { OpenedPage } from '../opened-page.js';
 import type { WholeRun } from '../whole-run.js';
 import { button, drawing, element } from './dom.js';
 import { RunChart, SYMBOLS } from './run-chart.js';

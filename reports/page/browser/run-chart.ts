@@ -64,14 +64,14 @@ export class RunChart {
     this.root.addEventListener('pointerdown', ({ clientX }) => {
       down = clientX;
     });
-    this.root.addEventListener('pointerup', ({ clientX, target }) => {
+    this.root.addEventListener('pointerup', ({ clientX, clientY, target }) => {
       const from = down ?? clientX;
       down = undefined;
       const begin = this.#microsAt(Math.min(from, clientX));
       const end = this.#microsAt(Math.max(from, clientX));
       if (Math.abs(clientX - from) >= DRAG_MIN && end - begin >= 1) return onZoom([begin, end]);
       const marked = target instanceof Element ? target.closest('[data-event]')?.getAttribute('data-event') : undefined;
-      onPick(marked === undefined || marked === null ? events.nearest(begin) : Number(marked));
+      onPick(marked === undefined || marked === null ? events.nearest(begin, this.#hostAt(clientY)) : Number(marked));
     });
   }
 
@@ -108,6 +108,11 @@ export class RunChart {
   #x(micros: Micros): number {
     const [from, to] = this.#period;
     return LEFT + ((this.#width - LEFT - RIGHT) * (Math.min(Math.max(micros, from), to) - from)) / (to - from);
+  }
+
+  #hostAt(clientY: number): string | undefined {
+    const y = clientY - this.root.getBoundingClientRect().top;
+    return [...this.#lanes].find(([, top]) => y >= top && y < top + LANE)?.[0];
   }
 
   #microsAt(clientX: number): Micros {

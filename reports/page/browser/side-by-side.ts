@@ -1,6 +1,6 @@
 /** The failing run and the nearest passing one, from where they part, with the same lanes. */
 import type { Parting } from '../../story/story.js';
-import type { OpenedPage } from '../page-source.js';
+import type { OpenedPage } from '../opened-page.js';
 import { lanesOf, rowsOf } from '../story-rows.js';
 import { Diagram } from './diagram.js';
 import { element } from './dom.js';
@@ -33,11 +33,15 @@ export class SideBySide {
     );
   }
 
+  pick(index: number): void {
+    this.#failing.pick(index);
+  }
+
   /** Call this while it is in the document. */
-  draw(): void {
+  draw(picked: number): void {
     const { failing, passing } = this.#parting;
     const lanes = lanesOf([...failing, ...passing]);
-    this.#failing.show(rowsOf(failing), undefined, lanes);
+    this.#failing.show(rowsOf(failing), picked, lanes);
     this.#passing.show(rowsOf(passing), undefined, lanes);
   }
 }

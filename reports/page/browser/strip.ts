@@ -7,7 +7,7 @@ import { inOrder, kindOf } from './lanes.js';
 
 const LEFT = 84;
 const RIGHT = 10;
-const LINE = 11;
+const LINE = 13;
 const CURVE = 34;
 /** More lines would leave no room for the diagram. */
 const HOSTS_MAX = 8;
@@ -21,25 +21,28 @@ export class Strip {
   constructor(facts: PageFacts, events: EventTable, onPick: (index: number) => void) {
     this.#facts = facts;
     this.#events = events;
-    this.#endMicros = Math.max(1, events.get(facts.last)?.at ?? events.get(events.length - 1)?.at ?? 1);
+    this.#endMicros = Math.max(1, facts.endMicros);
     this.root = element('div', { class: 'strip' });
-    this.root.addEventListener('click', ({ clientX }) => {
-      const { left, width } = this.root.getBoundingClientRect();
-      onPick(this.#events.nearest(((clientX - left - LEFT) / (width - LEFT - RIGHT)) * this.#endMicros));
+    this.root.addEventListener('click', ({ clientX, clientY }) => {
+      const { left, top, width } = (this.root.firstElementChild ?? this.root).getBoundingClientRect();
+      const host = this.#hosts()[Math.round((clientY - top - this.#firstLineY()) / LINE)];
+      onPick(this.#events.nearest(((clientX - left - LEFT) / (width - LEFT - RIGHT)) * this.#endMicros, host));
     });
+  }
+
+  #firstLineY(): number {
+    return (this.#facts.likelihood.length === 0 ? 0 : CURVE) + 10;
   }
 
   /** @param shown the events of the diagram, which the strip frames. */
   draw(shown: readonly PageEvent[]): void {
-    const width = Math.max(300, this.root.clientWidth);
+    const width = Math.max(200, this.root.clientWidth);
     const x = (micros: number): number => LEFT + ((width - LEFT - RIGHT) * Math.min(micros, this.#endMicros)) / this.#endMicros;
-    const { likelihood, spans } = this.#facts;
-    const hasFailed = this.#facts.verdict !== 'pass';
+    const { spans, failureMicros } = this.#facts;
     const hosts = this.#hosts();
-    const top = likelihood.length === 0 ? 0 : CURVE;
-    const height = top + hosts.length * LINE + 20;
+    const height = this.#firstLineY() + hosts.length * LINE + 12;
     const lines = hosts.flatMap((host, place) => {
-      const y = top + 10 + place * LINE;
+      const y = this.#firstLineY() + place * LINE;
       const faults = this.#facts.faults
         .filter((fault) => fault.hosts.includes(host))
         .map(({ label, fromMicros, toMicros, needed }) =>
@@ -78,7 +81,7 @@ export class Strip {
               rx: 3,
             }),
           ];
-    const caption = `the whole run${this.#facts.faults.length === 0 ? '' : ' · shaded: faults'}${this.#facts.faults.some(({ needed }) => needed) ? ', dark where needed' : ''} · framed: shown above`;
+    const caption = `the whole run${this.#facts.faults.some((fault) => fault.hosts.length > 0) ? ', with faults shaded' : ''}`;
     this.root.replaceChildren(
       drawing(
         'svg',
@@ -86,14 +89,14 @@ export class Strip {
           width,
           height,
           role: 'img',
-          'aria-label': `The whole run of ${roughly(this.#endMicros)}: hosts, faults${hasFailed ? ' and the failure at its end' : ''}`,
+          'aria-label': `The whole run of ${roughly(this.#endMicros)}: hosts, faults${failureMicros === undefined ? '' : ' and the failure'}`,
         },
         ...this.#curve(x),
         ...lines,
         ...frame,
-        hasFailed
-          ? drawing('line', { class: 'failure', x1: x(this.#endMicros), x2: x(this.#endMicros), y1: 0, y2: height - 14 })
-          : undefined,
+        failureMicros === undefined
+          ? undefined
+          : drawing('line', { class: 'failure', x1: x(failureMicros), x2: x(failureMicros), y1: 0, y2: height - 14 }),
         drawing('text', { x: LEFT, y: height - 2 }, '0 s'),
         drawing('text', { x: LEFT + (width - LEFT) / 2, y: height - 2, 'text-anchor': 'middle' }, caption),
         drawing('text', { x: width - RIGHT, y: height - 2, 'text-anchor': 'end' }, roughly(this.#endMicros)),
@@ -104,7 +107,7 @@ export class Strip {
   /** Servers where the run has some: clients are many, and nothing strikes them. */
   #hosts(): readonly string[] {
     const hosts = inOrder(this.#facts.spans.filter(({ kind }) => kind === 'runs').map(({ host }) => host));
-    const servers = hosts.filter((host) => kindOf(host) === 'server');
+    const servers = this.#facts.hasOwnHosts ? [] : hosts.filter((host) => kindOf(host) === 'server');
     return (servers.length > 0 ? servers : hosts).slice(0, HOSTS_MAX);
   }
 

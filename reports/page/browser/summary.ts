@@ -3,6 +3,8 @@ import type { PageFacts } from '../page-facts.js';
 import { button, element } from './dom.js';
 
 const PENDING_MAX = 3;
+/** A longer headline may be cut after its second line. */
+const HEADLINE_LENGTH_MAX = 120;
 
 export function summary(facts: PageFacts, onPick: (index: number) => void): HTMLElement {
   const { kind, headline, expected, seen, where, pending, faultsNeeded, turningPoint: turn } = facts;
@@ -14,6 +16,7 @@ export function summary(facts: PageFacts, onPick: (index: number) => void): HTML
   if (seen !== undefined) row('Seen', 'seen', element('bdi', {}, seen), element('small', {}, ` ${where}`));
   else if (pending.length > 0)
     row('Missing', 'seen', element('bdi', {}, pending.slice(0, PENDING_MAX).join('; ')), element('small', {}, ` ${where}`));
+  for (const { name, value } of facts.remarks) row(name, 'turn', element('bdi', {}, value));
   if (turn !== undefined) {
     const { event } = turn;
     row(
@@ -31,7 +34,19 @@ export function summary(facts: PageFacts, onPick: (index: number) => void): HTML
   return element(
     'header',
     { class: 'summary' },
-    element('h1', {}, element('b', {}, `${kind}: `), element('bdi', {}, headline)),
+    element('h1', { title: headline }, element('b', {}, `${kind}: `), element('bdi', {}, headline)),
     element('dl', {}, ...rows),
   );
+}
+
+const DIFF_CLASSES: Readonly<Record<string, string>> = { '+': 'added', '-': 'removed' };
+
+/** The whole message, with its diff and its stack. Undefined if the headline says it all. */
+export function messageOf({ headline, message, hasDiff }: PageFacts): HTMLElement | undefined {
+  const lines = [...(headline.length > HEADLINE_LENGTH_MAX ? [headline] : []), ...message];
+  if (lines.length === 0) return undefined;
+  const shown = lines.map((line) =>
+    element('span', { class: hasDiff && !/^\+ actual - expected$/.test(line) ? DIFF_CLASSES[line.charAt(0)] : undefined }, `${line}\n`),
+  );
+  return element('details', { class: 'whole-message', open: true }, element('summary', {}, 'Message'), element('pre', {}, ...shown));
 }

@@ -36,13 +36,9 @@ test('a process that drains microtasks in the other way has the same hashes', ()
   expect(passingHashes(process.execPath, [...KELPIE, 'fallback'])).toEqual(hashesHere());
 });
 
-test.each(['20.19.0', ...fullOnly('22', '24', '26')])('Node %s has the same hashes, and its pages can simulate a run', (version) => {
+test.each(['20.19.0', ...fullOnly('22', '24', '26')])('Node %s has the same hashes', (version) => {
   const node = installed(version);
   expect(passingHashes(node, [...KELPIE, 'auto'], ELSEWHERE)).toEqual(hashesHere());
-
-  const page = join(directory, `${version}.html`);
-  execFileSync(node, [bin, 'run', '--scenario', 'examples/counter/counter.sim.ts', '--seed', '1', '--html', page]);
-  expect(readFileSync(page, 'utf8')).toContain('id="simulator"');
 });
 
 const DEPLOYED = ['.ci/platform-hashes.js', String(scaled(10)), 'kelpie-node'];

@@ -45,5 +45,7 @@ it('says nothing about the results of earlier versions', () => {
 
 it('lists them on the page, as text', () => {
   const markup = checksSection(checksOf(RESULTS) as StormChecks, false);
-  expect(markup).toMatch(/<b>Lock<.*mutex.*One &lt;b&gt;holder.*holds.*2 of 3.*<b>Audit<.*violated in 1 run.*fair.*nothing to check/);
+  expect(markup).toMatch(
+    /<b>Lock<.*mutex.*One &lt;b&gt;holder.*holds.*2 of 3.*violated in 1 run.*that no run exercised<.*fair.*nothing to check.*1 group that no run exercised<.*<b>Audit</,
+  );
 });

@@ -20,14 +20,14 @@ export class CheckTally {
   #runs = 0;
 
   add(result: SeedResult): void {
-    const { exercised, undecided = [], specSteps = {}, invariant, position, scenario, seed } = result;
+    const { exercised, alsoViolated = [], undecided = [], specSteps = {}, invariant, position, scenario, seed } = result;
     if (exercised === undefined) return;
     this.#runs++;
     for (const id of undecided) this.#countsOf(id);
     for (const id of exercised) {
       const counts = this.#countsOf(id);
       counts.exercised++;
-      if (id === invariant) counts.violated++;
+      if (id === invariant || alsoViolated.includes(id)) counts.violated++;
       if (result.case === undefined && position < (counts.first?.position ?? Number.POSITIVE_INFINITY))
         counts.first = { position, scenario, seed };
     }

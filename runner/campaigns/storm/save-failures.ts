@@ -211,8 +211,8 @@ async function saveRun(stem: string, path: string, saved: SavedCase, options: Sa
   await saveRecorded(path, saved, outcome);
   await writeFailurePage(
     `${stem}.html`,
-    { outcome, reproduce, explanation },
-    { catalogue: options.catalogue, moduleOf: options.moduleOf ?? (() => undefined) },
+    { outcome, explanation, caseKind: path.endsWith('.min.json') ? 'shrunk' : 'saved' },
+    { catalogue: options.catalogue, moduleOf: options.moduleOf ?? (() => undefined), workers: runOptions(options) },
   );
   const report = savedReport({ ...outcome, explanation, ...(await specStateOf(outcome, options.catalogue)), reproduce }, more);
   await writeResult(`${stem}.txt`, 'report', withoutSecrets(`${warning}${report}`));

@@ -52,6 +52,8 @@ export interface SeedResult {
   readonly missed?: readonly string[] | undefined;
   /** The invariants and stated checks that had something to check, and were judged. Absent if that was not recorded. */
   readonly exercised?: readonly string[] | undefined;
+  /** The invariants that it has violated besides `invariant`. */
+  readonly alsoViolated?: readonly string[] | undefined;
   /** Checks that the simulation stated in this run and never decided. Scenarios declare their invariants. */
   readonly undecided?: readonly string[] | undefined;
   /** The steps that were compared with each spec, for specs that had any. */
@@ -118,6 +120,7 @@ export const SEED_RESULT_SCHEMA = z.strictObject({
   reached: z.array(z.string()),
   missed: z.array(z.string()).optional(),
   exercised: z.array(z.string()).optional(),
+  alsoViolated: z.array(z.string()).optional(),
   undecided: z.array(z.string()).optional(),
   specSteps: z.record(z.string(), z.int().min(0)).optional(),
   followed: z.record(z.string(), z.int().min(0)).optional(),
@@ -198,12 +201,14 @@ export function resultOf(run: Run, position: number, catalogue?: Catalogue): See
   };
 }
 
-function checkedIn(run: Run): Pick<SeedResult, 'exercised' | 'undecided' | 'specSteps'> {
+function checkedIn(run: Run): Pick<SeedResult, 'exercised' | 'alsoViolated' | 'undecided' | 'specSteps'> {
   const results = resultsOf(run);
   const undecided = results.filter(({ result, times }) => result === 'unexercised' && times !== undefined).map(({ id }) => id);
+  const alsoViolated = results.filter(({ id, result }) => result === 'violated' && id !== run.violations[0]?.invariant).map(({ id }) => id);
   const specSteps = Object.entries(run.spec).flatMap(([module, { steps }]) => (steps === 0 ? [] : [[module, steps] as const]));
   return {
     exercised: results.filter(({ result }) => result === 'holds' || result === 'violated').map(({ id }) => id),
+    ...(alsoViolated.length === 0 ? {} : { alsoViolated }),
     ...(undecided.length === 0 ? {} : { undecided }),
     ...(specSteps.length === 0 ? {} : { specSteps: Object.fromEntries(specSteps) }),
   };

@@ -13,6 +13,12 @@ export const REPLAY_FLAGS = {
   ...FAILURE_REPORT_FLAGS,
   ...tlcFlags('Have TLC confirm the steps of the run against the TLA+ specs; needs Java'),
   'check-determinism': { type: 'boolean', default: false, describe: "Also run it in another process, as 'run' does with this flag" },
+  'without-fault': {
+    type: 'string',
+    array: true,
+    requiresArg: true,
+    describe: "Switch off this fault of the case, by its label, such as 'crash/kill#1'; may be repeated",
+  },
   logs: LOGS_FLAG,
   ...DEBUG_FLAGS,
 } as const;
@@ -20,11 +26,11 @@ export const REPLAY_FLAGS = {
 export type ReplayArguments = InferredOptionTypes<typeof REPLAY_FLAGS> & { readonly what: string };
 
 export const REPLAY_HELP: Help<keyof typeof REPLAY_FLAGS> = {
-  needs: "a case file of 'storm --out', or a seed",
+  needs: "a case file of 'storm --out', a page, or a seed",
   groups: {
     'With a seed': [...SEED_FLAG_NAMES, 'hash'],
     Checks: ['tlc', 'tlc-jar', 'check-determinism', 'past', 'hang-timeout'],
-    Debugging: ['logs', 'when', 'debug', 'at', 'debug-port'],
+    Debugging: ['without-fault', 'logs', 'when', 'debug', 'at', 'debug-port'],
     Output: ['html', 'verbose', 'json', 'color'],
   },
   common: ['scenario', 'tlc', 'logs', 'debug', 'html', 'json'],

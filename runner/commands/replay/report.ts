@@ -17,21 +17,25 @@ import { reporterOf, type Request } from './request.js';
 import { type Explained, record } from './reruns.js';
 import { comparisonText } from '../../runs/logged-run.js';
 import { isWrittenAsSeed } from '../../cases/seed.js';
+import { writeFailurePage } from '../../pages/failure-file.js';
 
-export async function writePage({ run, outcome, commands, tlc, explanation }: Explained, request: Request): Promise<void> {
-  const { page, before } = request;
-  if (page === undefined) return;
+export async function writePage({ run, outcome, commands, tlc, explanation, isNearby }: Explained, request: Request): Promise<void> {
+  const { args, before } = request;
+  if (args.html === undefined) return;
   // A run that passes has no trace.
   const recorded = !outcome.completed || outcome.trace.length > 0 ? outcome : await record(run, request);
   const overview = outcome.overview && { overview: outcome.overview };
-  await page.write(
-    { outcome: recorded, ...commands, ...overview, ...(tlc && { tlc }), ...(explanation && { explanation }) },
+  const isOfSeed = isWrittenAsSeed(args.what) && !isNearby && args['without-fault'] === undefined;
+  const shown = { outcome: recorded, ...overview, ...(tlc && { tlc }), explanation };
+  await writeFailurePage(
+    args.html,
+    isOfSeed ? { ...shown, ...commands, caseKind: 'seed' } : { ...shown, caseKind: 'saved' },
     before.project,
   );
 }
 
 export async function printReport(explained: Explained, request: Request): Promise<void> {
-  const { args, before, page, early } = request;
+  const { args, before, early } = request;
   const { run, outcome, replayed, commands, tlc, explanation } = explained;
   const { catalogue } = before.project;
   const input = {
@@ -46,7 +50,7 @@ export async function printReport(explained: Explained, request: Request): Promi
   if (args.json) printJson(documentOf(replayed, input));
   else
     printText(
-      `${early.restOf(textOf(replayed, input, reporterOf(args)))}${comparedText(replayed, request)}${code}${page === undefined ? '' : pageText(page.path)}`,
+      `${early.restOf(textOf(replayed, input, reporterOf(args)))}${comparedText(replayed, request)}${code}${args.html === undefined ? '' : pageText(args.html)}`,
     );
 }
 

@@ -3,14 +3,14 @@ import type { RunReporter } from '../../../reports/reporter.js';
 import { flagWords, pathWord, toolCommand } from '../../../reports/shell-command.js';
 import type { Case } from '../../../src/core/run.js';
 import type { Commands } from '../../campaigns/recheck/recheck-case.js';
-import { type CaseFile, goingPast } from '../../cases/case.js';
+import { type CaseFile, goingPast, withoutFaults } from '../../cases/case.js';
 import { namedBy, type Project } from '../../cases/project.js';
 import { readSavedCase } from '../../cases/saved-case.js';
 import { refuseSeedFlags, seedCase, withHangTimeout } from '../seed-case.js';
 import { caseWordsOf } from '../case-flags.js';
 import { isWrittenAsSeed } from '../../cases/seed.js';
 import { terminalReporter } from '../../output/printable-reporters.js';
-import { FailureFile } from '../../pages/failure-file.js';
+import { probePage } from '../../pages/failure-file.js';
 import { type Expected, expectedOf, verdictOf } from '../../runs/case-verdict.js';
 import { type CaseOutcome, runCase } from '../../runs/run-case.js';
 import { exploreFirst } from '../../spec-checking/conformance/explore-first.js';
@@ -30,7 +30,6 @@ export interface Request {
   readonly debugging: Debugging | undefined;
   /** With --tlc only. */
   readonly checker: CrossChecker | undefined;
-  readonly page: FailureFile | undefined;
   readonly early: EarlyReport;
 }
 
@@ -38,9 +37,9 @@ export async function requestOf(args: ReplayArguments, signal: AbortSignal, earl
   const { what, html } = args;
   const debugging = debuggingOf(args);
   const usesTlc = wantsTlc(args, debugging !== undefined);
-  const page = html === undefined ? undefined : await FailureFile.probe(html);
+  if (html !== undefined) await probePage(html);
   const { checker, ...before } = await beforeOf(what, { ...args, tlc: usesTlc }, signal, early);
-  return { args, signal, before, debugging, checker, page, early };
+  return { args, signal, before, debugging, checker, early };
 }
 
 export const reporterOf = ({ color, verbose }: ReplayArguments): RunReporter =>
@@ -70,14 +69,19 @@ async function beforeOf(
   signal: AbortSignal,
   early: EarlyReport,
 ): Promise<Before & Pick<Request, 'checker'>> {
+  const switchedOff = flags['without-fault'] ?? [];
+
   /** Nothing is saved for such a case: what it does first is what it must do again. */
   async function unsaved(project: Project, given: Case, words: readonly string[]): Promise<Before & Pick<Request, 'checker'>> {
     const checker = await crossCheckerOf(flags, project.catalogue, [given.scenario], signal);
-    const run = caseFor(checker, goingPast(flags.past, given));
+    const run = caseFor(checker, withoutFaults(switchedOff, goingPast(flags.past, given), '--without-fault'));
     await exploreFirst(signal, project.catalogue);
     const first = await runCase(run, { ...project.workers, signal, onStart: early.onStart });
     const same = [...words, ...caseWordsOf(flags)];
-    const commands = { reproduce: toolCommand('replay', ...same), shrink: toolCommand('shrink', ...same) };
+    const commands = {
+      reproduce: toolCommand('replay', ...same, ...switchedOff.flatMap((label) => flagWords('without-fault', label))),
+      ...(switchedOff.length === 0 && { shrink: toolCommand('shrink', ...same) }),
+    };
     showFailure(first, commands.reproduce, { args: flags, early });
     return { project, run, expected: expectedOf(verdictOf(first.run)), commands, checker, first };
   }
@@ -94,7 +98,7 @@ async function beforeOf(
   const project = withHangTimeout(saved, flags);
   const { case: run, expected } = file;
   const same = [pathWord(what), ...flagWords('scenario', flags.scenario)];
-  if (flags.past !== undefined) return unsaved(project, run, same);
+  if (flags.past !== undefined || switchedOff.length > 0) return unsaved(project, run, same);
   const checker = await crossCheckerOf(flags, project.catalogue, [run.scenario], signal);
   const isSmall = what.endsWith('.min.json');
   return {

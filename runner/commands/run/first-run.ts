@@ -69,8 +69,8 @@ async function runUnderDebugger(request: Request, debugging: Debugging): Promise
 }
 
 async function runInWorker(request: Request): Promise<FirstRun> {
-  const { args, asked, bounds, usesTlc, traceFile, page } = request;
-  const record = usesTlc || args.logs || traceFile !== undefined || page !== undefined;
+  const { args, asked, bounds, usesTlc, traceFile } = request;
+  const record = usesTlc || args.logs || traceFile !== undefined || args.html !== undefined;
   const running = { ...bounds, keepsOutput: true, overview: true, record, onStart: request.early.onStart };
   let kept: KeptThread | undefined;
   const keep = (thread: KeptThread): void => void request.threads.push((kept = thread));

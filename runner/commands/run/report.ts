@@ -10,10 +10,18 @@ import { shrinkCommandOf } from './next-commands.js';
 import type { Request } from './request.js';
 import type { Checked } from './reruns.js';
 import { compareWithLogged, comparisonText, exitCodeBeside } from '../../runs/logged-run.js';
+import type { ExplainedRun } from '../../pages/failure-file.js';
 
 /** Returns the error, if there is one. */
 export async function writeTrace({ outcome }: Checked, { traceFile }: Request): Promise<Error | undefined> {
   return traceFile !== undefined && outcome.completed ? errorOf(traceFile.write(outcome.trace, outcome.run.scenario)) : undefined;
+}
+
+async function writePage(explained: ExplainedRun, { first }: Checked, { args, bounds }: Request): Promise<void> {
+  if (args.html === undefined) return;
+  const project = await first.project.get();
+  const { writeFailurePage } = await import('../../pages/failure-file.js');
+  await writeFailurePage(args.html, explained, { ...project, workers: { ...project.workers, hangTimeoutMs: bounds.hangTimeoutMs } });
 }
 
 interface Result extends Checked {
@@ -24,7 +32,7 @@ interface Result extends Checked {
 
 /** Returns the exit code. */
 export async function report(result: Result, request: Request): Promise<number> {
-  const { args, traceFile, page, reporter, print, early } = request;
+  const { args, traceFile, reporter, print, early } = request;
   const { first, reproduce, equalIn, outcome, tlc, explanation, unwritten } = result;
   const { overview, wallMs } = first.outcome;
   const isFailure = outcome.run.verdict !== 'pass';
@@ -36,7 +44,7 @@ export async function report(result: Result, request: Request): Promise<number> 
     reproduce,
     ...shrinkCommandOf(args, outcome.run, first.checker?.flags),
   };
-  const withoutPage = page === undefined ? undefined : await errorOf(page.write({ outcome, ...shown }, await first.project.get()));
+  const withoutPage = await errorOf(writePage({ outcome, ...shown, caseKind: 'seed' }, result, request));
   const text = reporter.report({
     ...outcome,
     ...(isFailure && showsDetails(args)
@@ -53,7 +61,7 @@ export async function report(result: Result, request: Request): Promise<number> 
   });
   print(early.restOf(text));
   if (logged !== undefined && !args.json) printText(`\n${comparisonText(logged)}`);
-  if (page !== undefined && withoutPage === undefined && !args.json) printText(pageText(page.path));
+  if (args.html !== undefined && withoutPage === undefined && !args.json) printText(pageText(args.html));
   if (first.outcome.run.verdict !== 'pass') printHostOutput(first, request);
   if (traceFile !== undefined && !outcome.completed) {
     printError(`${traceFile.path} is not written: the run did not come to its end, so its trace is lost`);

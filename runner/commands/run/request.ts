@@ -6,7 +6,6 @@ import { findProject, namedBy } from '../../cases/project.js';
 import { freshSeed, parseSeed } from '../../cases/seed.js';
 import { printJson, printText } from '../../output/print.js';
 import { terminalReporter } from '../../output/printable-reporters.js';
-import type { FailureFile } from '../../pages/failure-file.js';
 import { TraceFile } from '../../runs/trace-file.js';
 import { noticeFallback } from '../built-in-notice.js';
 import { type Debugging, debuggingOf } from '../debug-flags.js';
@@ -24,7 +23,6 @@ export interface Request {
   readonly debugging: Debugging | undefined;
   readonly usesTlc: boolean;
   readonly traceFile: TraceFile | undefined;
-  readonly page: FailureFile | undefined;
   readonly reporter: RunReporter;
   readonly print: (text: string) => void;
   readonly early: EarlyReport;
@@ -41,14 +39,14 @@ export async function requestOf(args: RunArguments, signal: AbortSignal): Promis
   const debugging = debuggingOf(args);
   const usesTlc = wantsTlc(args, debugging !== undefined);
   const traceFile = args.trace === undefined ? undefined : await TraceFile.probe(args.trace);
-  const page = args.html === undefined ? undefined : await (await import('../../pages/failure-file.js')).FailureFile.probe(args.html);
+  if (args.html !== undefined) await (await import('../../pages/failure-file.js')).probePage(args.html);
   noticeFallback(asked.project, args.json);
   const reporter = args.json
     ? json
     : terminalReporter({ colour: wantsColour(args.color, process.stdout, process.env), verbose: args.verbose });
   const print = args.json ? printJson : printText;
   const early = new EarlyReport(args.json || debugging !== undefined);
-  return { early, threads: [], args, asked, bounds: { hangTimeoutMs, signal }, debugging, usesTlc, traceFile, page, reporter, print };
+  return { early, threads: [], args, asked, bounds: { hangTimeoutMs, signal }, debugging, usesTlc, traceFile, reporter, print };
 }
 
 /** Throws UsageError for a flag that is wrong, and for a module that does not compile. */

@@ -19,6 +19,7 @@ import { specStateOf } from '../../spec-checking/spec-state.js';
 import { pageText, showsDetails, wantsColour } from '../flags.js';
 import { commandOf, type Request } from './request.js';
 import type { Explained } from './search.js';
+import { writeFailurePage } from '../../pages/failure-file.js';
 
 interface Saved {
   /** Replays the saved case, or shrinks again if it could not be saved. */
@@ -45,12 +46,14 @@ interface Result extends Saved, Explained {
   readonly outcome: CaseOutcome;
 }
 
-export async function report(result: Result, { args, path, project, scenario, page, early }: Request): Promise<void> {
+export async function report(result: Result, { args, path, project, scenario, early }: Request): Promise<void> {
   const { shrunk, outcome, reproduce, unwritten, explanation, rows } = result;
   const style = { colour: wantsColour(args.color, process.stdout, process.env), verbose: args.verbose };
   const input = { ...outcome, explanation, ...(showsDetails(args) ? await specStateOf(outcome, project.catalogue) : {}), reproduce };
-  const withoutPage = page && (await errorOf(page.write({ outcome, reproduce, explanation }, project)));
-  const ofPage = page === undefined || withoutPage !== undefined ? '' : pageText(page.path);
+  const { html: page } = args;
+  const withoutPage =
+    page === undefined ? undefined : await errorOf(writeFailurePage(page, { outcome, explanation, caseKind: 'shrunk' }, project));
+  const ofPage = page === undefined || withoutPage !== undefined ? '' : pageText(page);
   early.end();
   if (args.json) printJson(documentOf(shrunk, rows, input, path));
   else printText(`${textOf(shrunk, rows, input, style)}${caseCode(shrunk.case, scenario)}${ofPage}`);

@@ -13,7 +13,7 @@ import { caseWordsOf } from '../case-flags.js';
 import { isWrittenAsSeed } from '../../cases/seed.js';
 import { currentOrigin } from '../../files/current-origin.js';
 import { probeWritable } from '../../files/write-whole.js';
-import { FailureFile } from '../../pages/failure-file.js';
+import { probePage } from '../../pages/failure-file.js';
 import { openWithNotice } from '../built-in-notice.js';
 import { parseDuration } from '../duration.js';
 import { EarlyReport } from '../early-report.js';
@@ -21,6 +21,7 @@ import { wholeNumber, workersOf } from '../flags.js';
 import { RUNS_DEFAULT, type ShrinkArguments } from './flags.js';
 import { caseFor, crossCheckerOf } from '../tlc-flags.js';
 import { refuseForeign } from '../../files/foreign-files.js';
+import { isPage, pageName } from '../../cases/case-in-page.js';
 
 const RUNS_MAX = 1_000_000;
 
@@ -31,7 +32,6 @@ export interface Request extends Given {
   readonly workers: number;
   readonly runsMax: number;
   readonly budgetMs: number;
-  readonly page: FailureFile | undefined;
   readonly early: EarlyReport;
 }
 
@@ -43,7 +43,7 @@ export async function requestOf(args: ShrinkArguments, signal: AbortSignal): Pro
   const budgetMs = args.budget === undefined ? Number.POSITIVE_INFINITY : parseDuration('--budget', args.budget) / 1_000;
   if (args.out === undefined) refuseForeign(given.path);
   await probeWritable(given.path, 'small case');
-  const page = args.html === undefined ? undefined : await FailureFile.probe(args.html);
+  if (args.html !== undefined) await probePage(args.html);
   const checker = await crossCheckerOf(args, given.project.catalogue, [given.run.scenario], signal);
   return {
     ...given,
@@ -55,7 +55,6 @@ export async function requestOf(args: ShrinkArguments, signal: AbortSignal): Pro
     workers,
     runsMax,
     budgetMs,
-    page,
     early: new EarlyReport(args.json),
   };
 }
@@ -90,7 +89,7 @@ async function givenOf(args: ShrinkArguments): Promise<Given> {
   return {
     project,
     run,
-    path: out ?? `${what.replace(/\.json$/, '')}.min.json`,
+    path: out ?? `${isPage(what) ? pageName(what) : what.replace(/\.json$/, '')}.min.json`,
     flags: `; it was saved by ${storedOriginText(file.origin)}, and 'kelpie-dst replay' says what has changed since`,
   };
 }

@@ -108,7 +108,7 @@ export async function saveReport(report: StormReport, storm: Begun): Promise<voi
     ...(shrinkers === undefined ? {} : { claims: (example) => shrinkers.claims(example) }),
   }).finally(() => progress.end());
   const commands = saved.map((path, at) => replayCommandOf(path, project.moduleOf(examples[at]?.scenario ?? '')));
-  const index = await writeStormPage(store.folder, report);
+  const index = await writeStormPage(store.folder, report, project);
   if (!args.json) printText(`${savedText(store.folder, commands, [...(shrinkers?.others ?? [])], signal.aborted)}${pageText(index)}`);
 }
 

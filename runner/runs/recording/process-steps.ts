@@ -1,8 +1,9 @@
-/** What decides the order within a process, each when it takes effect: file calls, timers and aborts. */
+/** What decides the order within a process, each when it takes effect: file calls, timers, aborts, and messages of its threads and children. */
+import { inspect } from 'node:util';
 import type { Note } from '../../../src/core/observed.js';
 import type { Micros, NodeId } from '../../../src/core/ports.js';
 import { DISK_VERBS, roughly, type TraceEvent } from '../../../src/core/trace.js';
-import { running } from '../../../src/sim/guard/gate.js';
+import { running, unguarded } from '../../../src/sim/guard/gate.js';
 import type { CallOrigins } from './call-origins.js';
 import { observe } from './observe.js';
 import { lineOfFrame } from './package-lines.js';
@@ -30,6 +31,14 @@ const STEPS_MAX = 50_000;
 /** Node itself rounds timers to a millisecond, and a time grid does so to a few. */
 const LATE_MICROS_MIN: Micros = 6_000;
 
+const MESSAGE_LENGTH_MAX = 120;
+
+/** A fault is the only reason for a timer to be early, so any amount is worth a word. */
+function deviationText(lateMicros: Micros): string {
+  if (lateMicros < 0) return `, ${roughly(-lateMicros)} early`;
+  return lateMicros >= LATE_MICROS_MIN ? `, ${roughly(lateMicros)} late` : '';
+}
+
 export const namesOfFile = (node: NodeId, operation: string, path: string): readonly string[] => [
   ...(operation === 'sync-directory' ? [] : [`file ${node}:${path}`]),
   ...(OF_NAMES.has(operation) ? [`names ${node}`] : []),
@@ -44,6 +53,8 @@ interface Queued {
 export class ProcessSteps {
   readonly #origins: CallOrigins;
   readonly #setAt = new WeakMap<object, Micros>();
+  /** The deadlines of timers that a fault makes early. The kernel does not keep those. */
+  readonly #early = new WeakMap<object, Micros>();
   readonly #aborted = new WeakSet<AbortSignal>();
   #last: TraceEvent | undefined;
   /** Those of the last event. */
@@ -51,6 +62,8 @@ export class ProcessSteps {
   #count = 0;
   /** Of the timer that runs now. */
   #timer: CallOrigins['origin'];
+  /** Whether the last step is that timer. */
+  #isTimerNoted = false;
 
   constructor(origins: CallOrigins) {
     this.#origins = origins;
@@ -84,16 +97,36 @@ export class ProcessSteps {
     this.#setAt.set(event, this.#origins.now);
   }
 
+  firesEarly(event: object, deadline: Micros): void {
+    this.#early.set(event, deadline);
+  }
+
   enters(event: Queued, at: Micros): void {
-    const { deadline, owner } = event;
+    const { deadline = this.#early.get(event), owner } = event;
     const setAt = this.#setAt.get(event);
     this.#timer = undefined;
+    this.#isTimerNoted = false;
     if (deadline === undefined || setAt === undefined || owner === undefined) return;
     this.#timer = this.#origins.origin;
     const lateMicros = owner.clock.runningMicros(at) - deadline;
-    const late = lateMicros >= LATE_MICROS_MIN ? `, ${roughly(lateMicros)} late` : '';
-    const words = `runs a timer that was set ${roughly(at - setAt)} ago${late}`;
-    this.#add(this.#timer, { node: owner.node, kind: 'turn', words, ...(late !== '' && { lateMicros }) }, at);
+    const deviation = deviationText(lateMicros);
+    const words = `runs a timer that was set ${roughly(at - setAt)} ago${deviation}`;
+    this.#isTimerNoted = this.#add(this.#timer, { node: owner.node, kind: 'turn', words, ...(deviation !== '' && { lateMicros }) }, at);
+  }
+
+  /** The kernel delivers what a thread posts to itself through a timer. */
+  delivers(): void {
+    if (this.#isTimerNoted) this.#steps.pop();
+    this.#isTimerNoted = false;
+  }
+
+  receives(message: unknown): void {
+    const node = running()?.node;
+    if (node === undefined || this.#count >= STEPS_MAX) return;
+    const text = unguarded(() => inspect(message, { breakLength: Number.POSITIVE_INFINITY, compact: true, customInspect: false }));
+    const short = text.length <= MESSAGE_LENGTH_MAX ? text : `${text.slice(0, MESSAGE_LENGTH_MAX)}...`;
+    // Another thread has begun this step, so it has no line of this one.
+    this.#keep({ at: this.#origins.now, node, kind: 'turn', operation: 'message', words: `receives the message ${short}` });
   }
 
   usedFile(node: NodeId, operation: string, path: string, outcome: string, mode: string | undefined): void {
@@ -122,12 +155,16 @@ export class ProcessSteps {
     this.#add(origin, { node, kind: 'turn', operation: 'abort', words: `aborts a signal${why}` });
   }
 
-  /** What neither the user's code nor the logic of a package has begun is left out. */
-  #add(origin: CallOrigins['origin'], step: Omit<Note, 'at'>, at = this.#origins.now): void {
+  /** What neither the user's code nor the logic of a package has begun is left out. Returns whether the step was added. */
+  #add(origin: CallOrigins['origin'], step: Omit<Note, 'at'>, at = this.#origins.now): boolean {
     const frame = this.#origins.inPackage?.[0];
     const source = step.kind === 'turn' && frame !== undefined ? lineOfFrame(frame) : origin?.line;
-    if (source === undefined || this.#last === undefined || this.#count++ >= STEPS_MAX) return;
-    const note = { ...step, at, source, within: origin?.request };
+    return source !== undefined && this.#keep({ ...step, at, source, within: origin?.request });
+  }
+
+  #keep(note: Note): boolean {
+    if (this.#last === undefined || this.#count++ >= STEPS_MAX) return false;
     if (this.#steps.push(note) === 1) observe(this.#last, { steps: this.#steps });
+    return true;
   }
 }

@@ -8,7 +8,7 @@ import type { DescribeMessage, Note, Observed } from '../../../src/core/observed
 import type { Micros, NodeId } from '../../../src/core/ports.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import type { StepKind } from '../../../src/core/steps.js';
-import { DISK_VERBS, toEach, type TraceEvent } from '../../../src/core/trace.js';
+import { DISK_VERBS, toEach, type TraceEvent, type TraceListener } from '../../../src/core/trace.js';
 import { messageWithCause } from '../../../src/core/values.js';
 import { arrivingStream } from '../../../src/node/http/http2-arrival.js';
 import { running } from '../../../src/sim/guard/gate.js';
@@ -94,6 +94,18 @@ export class Recording implements CallTracker {
 
   enters(event: object, at: Micros): void {
     this.#steps.enters(event, at);
+  }
+
+  firesEarly(event: object, deadline: Micros): void {
+    this.#steps.firesEarly(event, deadline);
+  }
+
+  delivers(): void {
+    this.#steps.delivers();
+  }
+
+  receives(message: unknown): void {
+    this.#steps.receives(message);
   }
 
   writes(connection: string, isServer: boolean, bytes: Uint8Array): void {
@@ -280,9 +292,13 @@ export function recordingOf(
   scenario: Described & Pick<Scenario, 'environment' | 'describeMessage'>,
   { events }: Pick<Catalogue, 'events'> = {},
   isBuiltIn = false,
+  onRecorded?: TraceListener,
 ): Required<Pick<SimulateOptions, 'recorder'>> & Tracking & { readonly calls?: Recording } {
   const calls = scenario.environment === undefined ? undefined : new Recording(scenario.describeMessage);
   const find = isBuiltIn ? ownLine : emittingLine;
   const record = (event: TraceEvent): void => (calls === undefined ? recordPlainly(event, find) : calls.record(event));
-  return { recorder: toEach([describerOf(scenario, events), record, ...(isBuiltIn ? [nameAsOwn] : [])]), ...(calls && { calls }) };
+  return {
+    recorder: toEach([describerOf(scenario, events), record, ...(isBuiltIn ? [nameAsOwn] : []), ...(onRecorded ? [onRecorded] : [])]),
+    ...(calls && { calls }),
+  };
 }

@@ -35,6 +35,7 @@ export class SimulatedBroadcastChannel extends EventTarget {
     const context = new AsyncResource('SimulatedPipe');
     this.#inbox.open(thread.ambient, (message) => {
       const { data } = message(thread.ambient);
+      thread.calls?.receives?.(data);
       const event = Object.defineProperty(new MessageEvent('message'), 'data', { value: data });
       context.runInAsyncScope(() => this.dispatchEvent(event));
     });

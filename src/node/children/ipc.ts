@@ -78,6 +78,7 @@ export class ChannelEnd {
 
   #receive(message: unknown): void {
     if (this.#isClosed) return;
+    this.#running.calls?.receives?.(message);
     this.#unheard.push(message);
     this.#emitUnheard();
   }

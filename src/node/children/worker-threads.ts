@@ -80,6 +80,7 @@ export class SimulatedWorker extends EventEmitter {
   readonly #thread: OwnProcess;
   readonly #port: SimulatedPort;
   readonly #hold: Hold;
+  readonly #calls: RunningProcess['calls'];
   /** Set when this thread has learnt of the end. */
   #exitCode: number | undefined;
 
@@ -133,6 +134,7 @@ export class SimulatedWorker extends EventEmitter {
     const [port, parentPort] = SimulatedPort.pair(running.ambient, this.#thread.running.ambient);
     this.#port = port;
     this.#hold = new Hold(running, 'MessagePort');
+    this.#calls = running.calls;
     up.open(running);
     this.#thread.running.onEnded(() => up.post(() => this.#exited(failures)));
   }
@@ -168,6 +170,7 @@ export class SimulatedWorker extends EventEmitter {
   #exited(failures: readonly unknown[]): void {
     // As in Node, every message arrives before the end.
     for (let next = SimulatedPort.receive(this.#port); next !== undefined; next = SimulatedPort.receive(this.#port)) {
+      this.#calls?.receives?.(next.message);
       this.emit('message', next.message);
     }
     this.#port.close();

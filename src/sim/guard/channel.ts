@@ -99,6 +99,7 @@ export class SimulatedPort extends EventTarget {
     this.#end?.inbox.open(this.#ambient, (item) => {
       if (item === 'closed') return void this.#detach();
       const { data, ports } = item(this.#ambient);
+      this.#ambient.calls?.receives?.(data);
       const event = new MessageEvent('message', { data });
       // The platform accepts only its own ports.
       this.#emit(Object.defineProperties(event, { data: { value: data }, ports: { value: ports } }));

@@ -10,10 +10,7 @@ import type { Callable } from '../../core/ambient.js';
 const PRINTING: ReadonlySet<string> = new Set(['debug', 'error', 'info', 'log', 'trace', 'warn']);
 
 /** The text that the call prints, as `util.format` makes it. */
-function textOf(args: readonly unknown[]): string {
-  const format = memberOf(builtin('util'), 'format');
-  return typeof format === 'function' ? String(Reflect.apply(format as Callable, undefined, args)) : args.map(String).join(' ');
-}
+const textOf = (args: readonly unknown[]): string => globalThis.process.getBuiltinModule('util').format(...args);
 
 const using: Rule = {
   kind: 'allowed',

@@ -178,7 +178,7 @@ export function enableWithoutPromises(enabled: Hook): void {
   }
 }
 
-/** Reports each escape of the running process until `stopWatchingEscapes`. Does nothing in a browser. */
+/** Reports each escape of the running process until `stopWatchingEscapes`. */
 export function watchEscapes(report: (use: AmbientUse) => void): void {
   refused = report;
   if (hook !== undefined) enableWithoutPromises(hook);

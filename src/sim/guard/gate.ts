@@ -417,17 +417,12 @@ export function functionKeys(target: object): string[] {
   });
 }
 
-/** A built-in module of Node, or undefined where there is none (a browser, an older Node). */
-export function builtin(name: string): object | undefined {
-  const host = globalObject('process');
-  const get = memberOf(host, 'getBuiltinModule');
-  return typeof get === 'function' ? asObject(Reflect.apply(get as Callable, host, [name])) : undefined;
-}
+/** A built-in module of Node, or undefined if this version lacks it. */
+export const builtin = (name: string): object | undefined => globalThis.process.getBuiltinModule(name);
 
 /** Makes named imports of Node's built-in modules follow their module objects. */
 export function syncImports(): void {
-  const sync = memberOf(builtin('module'), 'syncBuiltinESMExports');
-  if (typeof sync === 'function') Reflect.apply(sync as Callable, undefined, []);
+  globalThis.process.getBuiltinModule('module').syncBuiltinESMExports();
 }
 
 /** A value of the global object, which the platform may not have. */

@@ -58,6 +58,7 @@ export class Mailbox<T> {
   #deliverLater(micros: number): void {
     const receiver = this.#receiver;
     const deliver = (): void => {
+      receiver?.ambient.calls?.delivers?.();
       const item = this.#receiver === receiver ? this.take() : undefined;
       if (item !== undefined) receiver?.receive(item);
     };

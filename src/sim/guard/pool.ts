@@ -154,9 +154,7 @@ function subtle(name: string): Rule {
 
 function subtleRules(target: object): Record<string, Rule> {
   const names = Object.getOwnPropertyNames(target).filter((name) => name !== 'constructor');
-  const served = eachRule(names, subtle);
-  // Only Node can compute a digest synchronously.
-  return builtin('crypto') === undefined ? served : { ...served, digest: subtleDigest };
+  return { ...eachRule(names, subtle), digest: subtleDigest };
 }
 
 /** All streams of `zlib` and `CompressionStream` use the thread pool in this method. */

@@ -49,7 +49,7 @@ export function delayMillis(ambient: Ambient, given: unknown): number {
   return 1;
 }
 
-/** Node 20 and current browsers have it, but not all TypeScript libraries for their versions declare it. */
+/** Node 20 has it, but not all TypeScript libraries for that version declare it. */
 const DISPOSE: symbol = (Symbol as { dispose?: symbol }).dispose ?? Symbol.for('nodejs.dispose');
 
 abstract class Handle {

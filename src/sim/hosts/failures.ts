@@ -18,7 +18,7 @@ import type { Process } from '../kernel/process.js';
 import { failedExit, restarted, UncaughtErrors } from './restart-caveats.js';
 
 /** What a run says about the error that has ended it. */
-export type Thrown = Pick<Run, 'thrown' | 'assertion'>;
+export type Thrown = Pick<Run, 'thrown' | 'assertion' | 'isUnhandledRejection'>;
 
 export interface FailuresOptions {
   readonly kernel: Kernel;
@@ -87,8 +87,9 @@ export class Failures {
       error = fromHandler;
     }
     if (!process.alive && (!process.hasReturned || hosts.isSupervised(process.node))) return;
-    const { event, text, whole, described } = this.#crashOf(process, error);
-    kernel.emit(process, event, () => ({ error: text }));
+    const rejection = rejected !== undefined && error === thrown && ({ isUnhandledRejection: true } as const);
+    const { event, text, whole, described } = this.#crashOf(process, error, rejection);
+    kernel.emit(process, event, () => ({ error: text, ...rejection }));
     this.#options.ledger?.failed(process, whole);
     const machine = machines.get(process.node);
     this.refusal ??= refusalIn(text);
@@ -102,10 +103,10 @@ export class Failures {
     failRun(`${process.node} crashed: ${whole}`, described);
   }
 
-  #crashOf({ node }: Process, error: unknown): Crash & { readonly described: Thrown } {
+  #crashOf({ node }: Process, error: unknown, known: Thrown | false = false): Crash & { readonly described: Thrown } {
     const crash = crashOf(error);
     const assertion = this.#options.scenario.environment?.assertionOf?.(error);
-    return { ...crash, described: { thrown: crash.kind, ...(assertion && { assertion: { ...assertion, host: node } }) } };
+    return { ...crash, described: { ...known, thrown: crash.kind, ...(assertion && { assertion: { ...assertion, host: node } }) } };
   }
 
   /** The error of a child is a matter of its parent. But workers of `node:cluster` are the server itself, and their primary is only a supervisor. */

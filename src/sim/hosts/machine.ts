@@ -331,6 +331,7 @@ export class Machine {
       monotonicMicros: () => timers.monotonicMicros(),
       after: (micros, callback, kind) => timers.wait(micros, callback, kind),
       readsClock: () => timers.readsClock(this.#options.clockReadMicros),
+      calls: this.#options.kernel.calls,
       asserts: () => {
         if (ledger !== undefined) ledger.of(this.node).assertions++;
       },

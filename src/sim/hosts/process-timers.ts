@@ -127,12 +127,14 @@ export class ProcessTimers {
     const isJudged = kernel.judge.active('timer');
     const verdict = isJudged ? kernel.judge.ask({ seam: 'timer', node, micros }) : undefined;
     kernel.steps?.expiresAfter(micros);
-    const due = verdict?.kind === 'early' ? undefined : deadline;
-    if (loop === undefined || !isJudged || !this.#process.alive)
-      return kernel.timer(changedWait(wait, verdict), this.#process, callback, due, micros);
-    const at = loop.now() + (verdict?.kind === 'early' ? changedWait(wait, verdict) : wait);
-    const timer = kernel.timer(loop.timers.notBeforeItsLike(micros, at) - loop.now(), this.#process, callback, due, micros);
-    if (verdict?.kind === 'late') loop.timers.makeLate(timer as QueuedEvent, verdict.micros); // the process is alive
+    const isEarly = verdict?.kind === 'early';
+    const keepsOrder = loop !== undefined && isJudged && this.#process.alive;
+    const actual = keepsOrder
+      ? loop.timers.notBeforeItsLike(micros, loop.now() + (isEarly ? changedWait(wait, verdict) : wait)) - loop.now()
+      : changedWait(wait, verdict);
+    const timer = kernel.timer(actual, this.#process, callback, isEarly ? undefined : deadline, micros);
+    if (isEarly) kernel.calls?.firesEarly?.(timer, deadline);
+    if (keepsOrder && verdict?.kind === 'late') loop.timers.makeLate(timer as QueuedEvent, verdict.micros); // the process is alive
     return timer;
   }
 }

@@ -1,5 +1,5 @@
 /** Where the kernel needs turns of the real event loop between its events. */
-import { macrotask, macrotaskPair } from './drain.js';
+import { macrotask } from './drain.js';
 import type { Presences } from './presences.js';
 import type { Process } from './process.js';
 
@@ -66,6 +66,10 @@ export function runByMacrotasks(
     else waiting.then(next, reject);
   });
   const second = attempt(() => turnRealLoop(kernel, macrotask, settled));
-  const next = (): void => macrotaskPair(first, second);
+  // Nothing comes between immediates that were set together, so no callback of the host is taken for code of the simulated process.
+  const next = (): void => {
+    macrotask(first);
+    macrotask(second);
+  };
   next();
 }

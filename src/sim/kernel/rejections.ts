@@ -25,18 +25,6 @@ import { areStandInsKept } from '../guard/guard.js';
  */
 export type Caught = (reason: unknown, promise?: Promise<unknown>) => boolean | undefined | void;
 
-/** The browser's event for an unhandled rejection. */
-interface UnhandledRejectionEvent extends Event {
-  readonly reason: unknown;
-  readonly promise: Promise<unknown>;
-}
-
-/** The functions for event listeners that the global object of browsers has. */
-interface EventSource {
-  addEventListener?(type: string, listener: (event: UnhandledRejectionEvent) => void, options: { readonly capture: true }): void;
-  removeEventListener?(type: string, listener: (event: UnhandledRejectionEvent) => void, options: { readonly capture: true }): void;
-}
-
 /** Identifies the installed catcher. */
 let installed: object | undefined;
 const lateHandlerCallbacks = new WeakMap<object, () => void>();
@@ -73,7 +61,6 @@ export class RejectionCatcher {
     if (installed !== undefined) throw new Error('a RejectionCatcher is installed in this thread already: uninstall it first');
     this.#swap.put();
     installed = this.#id;
-    (globalThis as EventSource).addEventListener?.('unhandledrejection', this.#inBrowser, { capture: true });
     syncImports();
   }
 
@@ -86,7 +73,6 @@ export class RejectionCatcher {
   uninstall(): void {
     if (installed !== this.#id) return;
     installed = undefined;
-    (globalThis as EventSource).removeEventListener?.('unhandledrejection', this.#inBrowser, { capture: true });
     try {
       this.#swap.putBack();
     } finally {
@@ -99,13 +85,6 @@ export class RejectionCatcher {
   #takes(reason: unknown, promise?: Promise<unknown>): boolean {
     return installed === this.#id && this.#caught(reason, promise) !== false;
   }
-
-  /** A browser reports a rejection in a task of its own, after the step that caused it. By then, another process may be running. */
-  readonly #inBrowser = (event: UnhandledRejectionEvent): void => {
-    if (!this.#takes(event.reason, event.promise)) return;
-    event.preventDefault();
-    event.stopImmediatePropagation();
-  };
 
   /** Node reads `process.emit` for each event, so the listeners themselves need not be changed. */
   #emit(target: object): Entry {

@@ -9,7 +9,11 @@ export interface ResultInput {
   readonly withinBudget: boolean;
   /** Why the run ended early, if it did. */
   readonly ended:
-    | { readonly verdict: Verdict; readonly reason: string; readonly thrown?: Pick<Run, 'thrown' | 'assertion'> | undefined }
+    | {
+        readonly verdict: Verdict;
+        readonly reason: string;
+        readonly thrown?: Pick<Run, 'thrown' | 'assertion' | 'isUnhandledRejection'> | undefined;
+      }
     | undefined;
   readonly pending: readonly string[];
   readonly tcp: { waiting(): readonly string[]; halfOpen(): readonly { readonly node: string; readonly to: string }[] };

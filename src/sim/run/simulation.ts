@@ -174,7 +174,7 @@ export class Simulation<Parts> {
         this.#hosts.changed(node);
       },
     });
-    this.#plan = new FaultPlan(this.#kernel, run.faults, options.faults, options.disabled, (fault) =>
+    this.#plan = new FaultPlan(this.#kernel, run.faults, options.faults, [...(run.disabled ?? []), ...(options.disabled ?? [])], (fault) =>
       startOf(fault, run, redraw, this.#now()),
     );
     this.#kernel.judge = this.#plan;
