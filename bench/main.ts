@@ -6,6 +6,7 @@ import { UsageError } from '../src/core/usage-error.js';
 import { type BenchRow, ONCE } from './bench.js';
 import { start, storms, stormWithTlc } from './commands.js';
 import { explaining } from './explaining.js';
+import { generatedCalls } from './generated-calls.js';
 import { guided } from './guided.js';
 import { manyActors } from './many-actors.js';
 import { httpRequests } from './node-programs.js';
@@ -18,6 +19,7 @@ const benches: Readonly<Record<string, () => Promise<BenchRow | readonly BenchRo
   'real-failover': realFailover,
   'many-actors': manyActors,
   http: httpRequests,
+  calls: generatedCalls,
   postgres: postgresCosts,
   stores,
   'large-data': largeData,

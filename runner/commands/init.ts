@@ -15,6 +15,7 @@ import { findProgram, installationOf, type ServerBinary } from '../../src/server
 import { INSTALL } from '../../src/servers/postgres/binary/builds.js';
 import { once } from './flags.js';
 import { missingText, type Source } from '../init/missing.js';
+import { CALLS_TEST } from '../init/calls-draft.js';
 import { serverBinaries } from '../init/draft-servers.js';
 import { type FirstRaces, firstRaces } from '../init/races-draft.js';
 import { interruptible } from '../signals/interrupt.js';
@@ -46,6 +47,7 @@ simTest(counter, { seeds: 100 });
 const SIMULATION_FILES = [
   ['sim/counter.sim.ts', SIMULATION, 'a server with a counter, and two clients'],
   ['sim/counter.test.ts', TEST, 'the same simulation as a test of Vitest'],
+  ['sim/pool.test.ts', CALLS_TEST, 'a test whose seeds generate the calls on a small pool'],
 ] as const;
 
 const CONFIG = `import { defineConfig } from 'kelpie-dst';
@@ -57,7 +59,7 @@ export default defineConfig({
 `;
 
 const JEST_ADVICE = `
-Jest cannot run sim/counter.test.ts. Add "/sim/" to its testPathIgnorePatterns, or replace simTest with check,
+Jest cannot run the tests in sim/. Add "/sim/" to its testPathIgnorePatterns, or replace simTest with check,
 as in node_modules/kelpie-dst/docs/simulations/test-runners.md.
 `;
 

@@ -144,7 +144,14 @@ export {
   type PlannedArgument,
   type PlannedCall,
 } from '../../src/core/call-plan.js';
-export type { CallArgument, CallbackOptions, CallMethod, Calls, CallsOptions, Handles } from '../../src/simulation-api/calls/calls.js';
+export type {
+  CallArgument,
+  CallbackOptions,
+  CallMethod,
+  GeneratedCalls,
+  CallsOptions,
+  Handles,
+} from '../../src/simulation-api/calls/calls.js';
 export type { Rollout, RolloutKind } from '../../src/core/rollout.js';
 export type { HostHandle, HostOptions, Hosts, RestartPolicy } from '../../src/core/hosts.js';
 export type {

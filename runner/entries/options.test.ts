@@ -208,6 +208,20 @@ const SUBJECTS: Readonly<Record<string, Subject>> = {
     base: { withinMs: 500 },
     changes: { withinMs: 20, intervalMs: 300 },
   },
+  'calls.callback': {
+    observe: (options) =>
+      outcomeOf(async (sim) => {
+        const calls = sim.calls();
+        const tasks = ['a', 'b', 'c', 'd'].map((name) => calls.callback(name, options) as (done: () => void) => unknown);
+        const results = [...tasks, ...tasks, ...tasks].map((task) => Promise.resolve(task(() => {})).catch(String));
+        return [await Promise.all(results), sim.now()];
+      }),
+    changes: { onCall: () => expect(1).toBe(2), result: () => 7, atMost: 0, mayFail: false, style: 'node' },
+  },
+  'calls.run': {
+    observe: (options) => outcomeOf((sim) => sim.calls().run({ wait: () => new Promise(() => {}) }, options)),
+    changes: { close: () => expect(1).toBe(2), mayHang: ['wait'], withinMs: 100 },
+  },
   'host.request': {
     observe: (options) =>
       outcomeOf((sim) => {

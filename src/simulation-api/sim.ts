@@ -12,7 +12,7 @@ import type { HostGroup, HostHandle, HostOptions, RestartPolicy } from '../core/
 import type { RolloutKind } from '../core/rollout.js';
 import type { FaultName, FaultPattern } from '../core/fault-ids.js';
 import type { RetiredOptions } from '../core/options.js';
-import type { Calls } from './calls/calls.js';
+import type { GeneratedCalls } from './calls/calls.js';
 
 /** A function that runs on a host of its own. It runs again when the host restarts. A host that handles requests stays up after it returns. */
 export type HostProgram<T> = (host: HostContext) => Promise<T> | T;
@@ -129,7 +129,7 @@ export interface Sim {
   /** Randomness of the workload. In most seeds numbers repeat often, so that random delays coincide. */
   readonly random: Random;
   /** Lets the seed write the test: it generates calls on the methods that you list. Inside the function of a host, that host makes the calls. */
-  calls(): Calls;
+  calls(): GeneratedCalls;
   /** One value of a fast-check arbitrary, which shrinks together with the faults. For a sequence of calls, use `calls`. */
   draw<T>(arbitrary: Arbitrary<T>): T;
 

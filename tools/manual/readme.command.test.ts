@@ -27,6 +27,7 @@ const pages = [
 const TUTORIAL = 'docs/start/tutorial.md';
 /** Start the programs as they are built here. */
 const NPX = `#!/bin/sh
+if [ "$1" = vitest ]; then shift; NO_COLOR=1 exec node node_modules/vitest/vitest.mjs "$@" 2>&1; fi
 shift
 exec node $FLAGS "$CLI" "$@"
 `;
@@ -67,7 +68,7 @@ function makeProject(): string {
   for (const name of ['runner', 'examples']) symlinkSync(join(root, name), join(cwd, name));
   mkdirSync(join(cwd, 'node_modules', '.bin'), { recursive: true });
   writeFileSync(join(cwd, 'node_modules', '.bin', 'kelpie-node'), KELPIE_NODE, { mode: 0o755 });
-  for (const name of INSTALLED) symlinkSync(join(root, 'node_modules', name), join(cwd, 'node_modules', name));
+  for (const name of [...INSTALLED, 'vitest']) symlinkSync(join(root, 'node_modules', name), join(cwd, 'node_modules', name));
   symlinkSync(root, join(cwd, 'node_modules', 'kelpie-dst'));
   const dependencies = Object.fromEntries([...INSTALLED, 'kelpie-dst', '@electric-sql/pglite'].map((name) => [name, '*']));
   writeFileSync(join(cwd, 'package.json'), JSON.stringify({ type: 'module', dependencies }));
@@ -107,6 +108,7 @@ const FULL_ONLY = [
   'docs/races/rules.md',
   'docs/simulations/assertions.md',
   'docs/simulations/crashes.md',
+  'docs/simulations/generated-calls.md',
   'docs/stores/foundationdb.md',
   'docs/stores/mongodb.md',
   'docs/stores/mysql.md',

@@ -8,9 +8,9 @@ import { runHere } from '../../../runner/testing/run-here.js';
 import type { Caveat, Run } from '../../core/run.js';
 import { simulation } from '../../node/simulation.js';
 import type { Sim } from '../sim.js';
-import type { Calls } from './calls.js';
+import type { GeneratedCalls } from './calls.js';
 
-type Program = (calls: Calls, sim: Sim) => Promise<unknown>;
+type Program = (calls: GeneratedCalls, sim: Sim) => Promise<unknown>;
 
 const scenarioOf = (program: Program) => simulation('calls', async (sim) => void (await program(sim.calls(), sim)));
 const failureOf = (program: Program, seeds = 40) => checkSeeds(scenarioOf(program), { seeds }, {});
@@ -97,7 +97,7 @@ describe('the checks', () => {
     expect(seen(failure)).toEqual(fails ? [expect.stringContaining(`get fails with ${String(errorOf())}`)] : []);
   });
 
-  test.each<[string, (calls: Calls, check: () => void) => () => unknown]>([
+  test.each<[string, (calls: GeneratedCalls, check: () => void) => () => unknown]>([
     ['onCall', (calls, onCall) => calls.callback('hook', { onCall })],
     ['result', (calls, result) => calls.callback('hook', { result })],
     ['an async result', (calls, check) => calls.callback('hook', { result: () => Promise.resolve().then(check) })],

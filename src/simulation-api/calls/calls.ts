@@ -46,7 +46,7 @@ export interface CallsOptions<Name extends string = string> {
 }
 
 /** Generates calls on an API, for the test or the host that has called `sim.calls()`. All that it chooses is part of the case, and shrinks. */
-export interface Calls {
+export interface GeneratedCalls {
   /** Picks one value from each list. A failure shrinks towards the first values. */
   options<const Lists extends Readonly<Record<string, readonly unknown[]>>>(
     lists: Lists,

@@ -30,6 +30,12 @@ export interface Planner {
 }
 
 const CALLS_MAX = 20;
+/** A seed picks one of these bounds. In a long run, later calls often repair what would have been found at its end. */
+const CALLS_BOUNDS: readonly number[] = [5, CALLS_MAX, CALLS_MAX];
+/** In so many seeds, no gap takes a millisecond. So calls pile up behind slow callbacks. */
+const BURST_ONE_IN = 3;
+/** How many of three calls of a callback fail, picked once for each callback. */
+const FAILING_THIRDS: readonly number[] = [0, 0, 0, 1, 1, 3];
 /** A callback has only a few durations in one run, so that its calls often end together. */
 const DURATIONS_MAX = 5;
 /** Later calls of a callback succeed, so that code which retries comes to an end. */
@@ -61,7 +67,7 @@ const delayOf = (random: Random): CallDelay => (random.chance(1, 2) ? random.pic
 interface Habit {
   readonly random: Random;
   readonly durations: readonly CallDelay[];
-  readonly fails: boolean;
+  readonly failingThirds: number;
   readonly behaviours: CallbackBehaviour[];
 }
 
@@ -70,6 +76,7 @@ export class SeededPlanner implements Planner {
   readonly #isPlain: boolean;
   readonly #ofCalls: Random;
   readonly #count: number;
+  readonly #isBurst: boolean;
   readonly #options = new Map<string, number>();
   readonly #calls: PlannedCall[] = [];
   readonly #habits = new Map<string, Habit>();
@@ -82,7 +89,8 @@ export class SeededPlanner implements Planner {
     this.#random = random;
     this.#isPlain = isPlain;
     this.#ofCalls = random.fork('calls');
-    this.#count = isPlain ? CALLS_MAX : this.#ofCalls.between(1, CALLS_MAX);
+    this.#count = isPlain ? CALLS_MAX : this.#ofCalls.between(1, this.#ofCalls.pick(CALLS_BOUNDS));
+    this.#isBurst = this.#ofCalls.chance(1, BURST_ONE_IN);
   }
 
   option(name: string, values: number): number {
@@ -101,13 +109,13 @@ export class SeededPlanner implements Planner {
   }
 
   get closeGap(): CallGap {
-    return (this.#closeGap ??= this.#gap());
+    return (this.#closeGap ??= this.#isPlain ? PLAIN_GAP_MS : this.#anyGap());
   }
 
   behaviour(callback: string, nth: number, mayFail: boolean): CallbackBehaviour {
     if (nth >= BEHAVIOURS_MAX) return STEADY;
     const habit = this.#habits.get(callback) ?? this.#newHabit(callback);
-    const fails = mayFail && habit.fails && nth < FAILING_CALLS_MAX && habit.random.chance(1, 3);
+    const fails = mayFail && nth < FAILING_CALLS_MAX && habit.random.chance(habit.failingThirds, 3);
     const behaviour = { takes: habit.random.pick(habit.durations), fails };
     habit.behaviours.push(behaviour);
     return behaviour;
@@ -135,6 +143,11 @@ export class SeededPlanner implements Planner {
 
   #gap(): CallGap {
     if (this.#isPlain) return PLAIN_GAP_MS;
+    if (this.#isBurst) return this.#ofCalls.pick(SHORT_DELAYS);
+    return this.#anyGap();
+  }
+
+  #anyGap(): CallGap {
     return this.#ofCalls.chance(1, 3) && this.#canNest ? 'callback' : delayOf(this.#ofCalls);
   }
 
@@ -149,14 +162,14 @@ export class SeededPlanner implements Planner {
         return { kind, seed: random.int(VALUE_SEEDS), path: FIRST_VALUE };
       case 'signal':
         if (this.#isPlain || random.chance(1, 2)) return { kind, aborts: 'never' };
-        return { kind, aborts: random.chance(1, 6) ? 'before' : this.#gap() };
+        return { kind, aborts: random.chance(1, 6) ? 'before' : this.#anyGap() };
     }
   }
 
   #newHabit(callback: string): Habit {
     const random = this.#random.fork('callbacks').fork(callback);
     const durations = this.#isPlain ? [1] : Array.from({ length: random.between(1, DURATIONS_MAX) }, () => delayOf(random));
-    const habit = { random, durations, fails: !this.#isPlain && random.chance(1, 2), behaviours: [] };
+    const habit = { random, durations, failingThirds: this.#isPlain ? 0 : random.pick(FAILING_THIRDS), behaviours: [] };
     this.#habits.set(callback, habit);
     return habit;
   }

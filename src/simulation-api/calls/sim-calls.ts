@@ -3,7 +3,7 @@ import type { Ambient } from '../../core/ambient.js';
 import { rejectInput } from '../../core/options.js';
 import type { Random } from '../../core/ports.js';
 import { Callbacks } from './callbacks.js';
-import type { Calls } from './calls.js';
+import type { GeneratedCalls } from './calls.js';
 import { CallGenerator, type Counters } from './generator.js';
 import type { Judge } from './judge.js';
 import { type Planner, SeededPlanner, storedPlanner } from './planner.js';
@@ -63,7 +63,7 @@ export class CallsOfRun {
     this.#random = random;
   }
 
-  begin(process: Ambient): Calls {
+  begin(process: Ambient): GeneratedCalls {
     const judge = this.#judge;
     const { stage } = judge;
     const caller = this.#callers.next(process.node);
@@ -78,10 +78,10 @@ export class CallsOfRun {
     const generator = new CallGenerator({ planner, timing, judge, counters: this.#counters, onClosed: () => callbacks.close() });
     const optionNames = new Namesakes();
     return {
-      options: ((lists) => optionsOf(lists, optionNames, planner, judge)) as Calls['options'],
-      callback: callbacks.callback.bind(callbacks) as Calls['callback'],
-      listener: callbacks.listener.bind(callbacks) as Calls['listener'],
-      handles: generator.handles.bind(generator) as Calls['handles'],
+      options: ((lists) => optionsOf(lists, optionNames, planner, judge)) as GeneratedCalls['options'],
+      callback: callbacks.callback.bind(callbacks) as GeneratedCalls['callback'],
+      listener: callbacks.listener.bind(callbacks) as GeneratedCalls['listener'],
+      handles: generator.handles.bind(generator) as GeneratedCalls['handles'],
       id: { kind: 'id' },
       signal: { kind: 'signal' },
       async run(methods, options = {}) {
