@@ -1,35 +1,47 @@
-/** `npm run generate -- picture`: takes the picture of the page of seed 42. Needs Chromium. */
-import { execFileSync } from 'node:child_process';
+/** `npm run generate -- picture`: takes the pictures of pages that the README and the manual show. Needs Chromium. */
+import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import type { Page } from 'playwright-core';
 import { packageRoot } from '../runner/spec-checking/model-checkers/package-root.js';
 import { startChromium } from './chromium.js';
 
-const PICTURE = 'docs/pictures/seed-42.png';
-const VIEWPORT = { width: 1_300, height: 800 };
+const VIEWPORT = { width: 1_280, height: 800 };
+
+/** By the name of the picture, the arguments of `run`. Examples have their bug with BUG=1. */
+const RUNS = {
+  'seed-42': '--seed 42',
+  'failure-page': '--scenario single-activation-race --seed 1 --bug racy-claim',
+  'story-page': '--scenario ./examples/orders/orders.sim.ts --seed 27 --fault crash/kill',
+};
 
 const root = packageRoot();
 
-async function takePicture(file: string): Promise<void> {
-  const browser = await startChromium();
-  try {
-    const page = await browser.newPage({ viewport: VIEWPORT, colorScheme: 'light' });
-    await page.goto(pathToFileURL(file).href);
-    await page.getByRole('button', { name: 'Around the faults' }).click();
-    const below = await page.locator('.pass .columns').boundingBox();
-    await page.screenshot({ path: join(root, PICTURE), clip: { x: 0, y: 0, width: VIEWPORT.width, height: below?.y ?? VIEWPORT.height } });
-  } finally {
-    await browser.close();
-  }
+/** Of a pass, only the summary and the chart. */
+async function takePicture(page: Page, path: string, isPass: boolean): Promise<void> {
+  await page.locator('.row').first().waitFor();
+  if (isPass) await page.getByRole('button', { name: 'Around the faults' }).click();
+  const below = isPass ? await page.locator('.pass .columns').boundingBox() : undefined;
+  await page.screenshot({ path, fullPage: true, clip: { x: 0, y: 0, width: VIEWPORT.width, height: below?.y ?? VIEWPORT.height } });
 }
 
-const folder = mkdtempSync(join(tmpdir(), 'kelpie-dst-readme-'));
+const directory = mkdtempSync(join(tmpdir(), 'kelpie-dst-pictures-'));
+const browser = await startChromium();
 try {
-  const file = join(folder, 'run.html');
-  execFileSync(process.execPath, [join(root, 'dist/runner/cli.js'), 'run', '--seed', '42', '--html', file], { cwd: root });
-  await takePicture(file);
+  for (const [name, args] of Object.entries(RUNS)) {
+    const file = join(directory, `${name}.html`);
+    const command = [join(root, 'dist/runner/cli.js'), 'run', ...args.split(' '), '--html', file];
+    const { status, stderr } = spawnSync(process.execPath, command, { cwd: root, env: { ...process.env, BUG: '1' }, encoding: 'utf8' });
+    const isPass = name === 'seed-42';
+    if (status !== (isPass ? 0 : 1))
+      throw new Error(`'run ${args}' has ended with ${status}; choose another run for ${name}.png\n${stderr}`);
+    const page = await browser.newPage({ viewport: VIEWPORT, colorScheme: 'light' });
+    await page.goto(pathToFileURL(file).href);
+    await takePicture(page, join(root, 'docs', 'pictures', `${name}.png`), isPass);
+  }
 } finally {
-  rmSync(folder, { recursive: true });
+  await browser.close();
+  rmSync(directory, { recursive: true });
 }

@@ -36,7 +36,7 @@ const GENERATORS = {
   api: ['the report of the public types', `${API} --local`],
   reference: ['the generated pages of docs/reference/', tool('reference')],
   readme: ['the output that the README shows', tool('readme')],
-  picture: ['the picture of seed 42; needs Chromium', tool('picture')],
+  picture: ['the pictures of pages; needs Chromium', tool('picture')],
 };
 
 const GROUPS = {

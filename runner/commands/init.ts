@@ -231,7 +231,7 @@ async function initRaces(
 function init(folder: string, isWorkload: boolean): string {
   const installed = packagesOf(folder);
   const project = resolve(folder);
-  const job = stormJob(serverBinaries(servicePackages(project)));
+  const job = stormJob(serverBinaries(servicePackages(project)), !isWorkload);
   const workflow = workflowOf(project, repositoryOf(project), job);
   const files = [
     ...(isWorkload ? WORKLOAD_FILES : SIMULATION_FILES),

@@ -125,3 +125,11 @@ test('a job that runs out of time uploads its results', () => {
   const { jobs } = parse(workflowOf(root, repositoryOf(root), stormJob()).text);
   expect(Object.values(jobs).map(({ steps }) => steps.at(-1).if)).toEqual(['failure() || cancelled()', 'failure() || cancelled()']);
 });
+
+test('a job runs the simulation tests, and uploads the pages of their failures from a hidden directory', () => {
+  const root = projectWith({ '.git/HEAD': '', 'apps/web/package.json': '{}' });
+  const project = join(root, 'apps/web');
+  const { steps } = parse(workflowOf(project, repositoryOf(project), stormJob([], true)).text).jobs.storm;
+  expect(steps).toContainEqual({ run: 'npx vitest run sim/ --passWithNoTests', 'working-directory': 'apps/web' });
+  expect(steps.at(-1)).toMatchObject({ if: 'failure()', with: { path: 'apps/web/.kelpie-dst/pages', 'include-hidden-files': true } });
+});

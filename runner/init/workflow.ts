@@ -104,12 +104,16 @@ export interface Job {
   readonly binaries: readonly ServerBinary[];
   /** The command that records the description first. Such a job uploads and caches nothing, since that would hold rows and tokens. */
   readonly recording?: string;
+  /** The command that runs simulation tests before `command`. The pages of their failures are uploaded. */
+  readonly tests?: string;
   /** The command of a second job, which runs every night. The first one then also uses TLC, and replays the saved cases. */
   readonly search?: string;
 }
 
-export const stormJob = (binaries: readonly ServerBinary[] = []): Job => ({
+/** @param hasTests whether the directory `sim` has tests of Vitest */
+export const stormJob = (binaries: readonly ServerBinary[] = [], hasTests = false): Job => ({
   binaries,
+  ...(hasTests && { tests: 'npx vitest run sim/ --passWithNoTests' }),
   workflow: 'simulation',
   name: 'storm',
   comment: 'Each change is judged on fixed seeds and saved cases. New seeds run every night, so an old, rare bug blocks no change.',
@@ -208,7 +212,16 @@ ${commands.map(run).join('')}      - uses: actions/cache/save@v6
           path: ${yamlText(globOf(posix.join(fromRoot(project), 'found')))}
 `;
   if (job.search === undefined) return { path: pathOf(name, root), text: head + start(job.name) + steps(job.name, job.command) };
-  const gate = start(job.name, "github.event_name != 'schedule'") + steps(job.name, USE_TLC, job.command, REPLAY_CASES);
+  const pages = `      - uses: actions/upload-artifact@v7
+        if: failure()
+        with:
+          name: pages
+          path: ${yamlText(globOf(posix.join(fromRoot(project), '.kelpie-dst', 'pages')))}
+          include-hidden-files: true
+          if-no-files-found: ignore
+`;
+  const commands = [USE_TLC, ...(job.tests === undefined ? [] : [job.tests]), job.command, REPLAY_CASES];
+  const gate = start(job.name, "github.event_name != 'schedule'") + steps(job.name, ...commands) + (job.tests === undefined ? '' : pages);
   const search = start('search', "github.event_name == 'schedule'") + steps('search', job.search);
   return { path: pathOf(name, root), text: `${head}${gate}\n${search}` };
 }

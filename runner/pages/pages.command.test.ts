@@ -1,62 +1,49 @@
 /** Opens the pages of real failures in a real browser, and uses them as a reader does. */
 // @module-tag slow
-import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
-import type { Browser, Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import type { Page } from 'playwright-core';
+import { beforeAll, describe, expect, test } from 'vitest';
 import type { Overview } from '../../reports/overview/overview.js';
 import type { Failure } from '../../reports/page/failure-facts.js';
 import type { Run } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { bin, built } from '../fixtures/built.js';
-import { SHORT_LIVED } from '../fixtures/short-lived.js';
-import { hasChromium, startChromium } from '../fixtures/chromium.js';
+import { built } from '../fixtures/built.js';
+import { hasChromium } from '../fixtures/chromium.js';
+import { HOOK_MS_MAX, readerOf, textOf } from './fixtures/reader.js';
 
 const { failurePage } = (await import(built('reports/page/failure-page.js'))) as typeof import('../../reports/page/failure-page.js');
 const { pageAssets } = (await import(built('runner/pages/failure-file.js'))) as typeof import('./failure-file.js');
 
-const HOOK_MS_MAX = 60_000;
-
-let folder: string;
-let browser: Browser;
-beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'kelpie-dst-pages-'));
-  if (hasChromium) browser = await startChromium();
-}, HOOK_MS_MAX);
-afterAll(async () => {
-  await browser?.close();
-  rmSync(folder, { recursive: true });
-});
+const { project, open: opened } = readerOf({});
 
 function kelpie(...args: readonly string[]) {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [...SHORT_LIVED, bin, ...args], { cwd: folder, encoding: 'utf8' });
-  return { code: status, stdout, stderr };
+  const { code, output } = project.shell(`kelpie-dst ${args.join(' ')} 2>/dev/null`);
+  return { code, stdout: output };
 }
 
-const errorsOf = new WeakMap<Page, string[]>();
-
-async function opened(file: string, options: Parameters<Browser['newPage']>[0] = {}): Promise<Page> {
-  const page = await browser.newPage(options);
-  const errors: string[] = [];
-  page.on('pageerror', (error) => errors.push(String(error)));
-  page.on('console', (message) => void (message.type() === 'error' && errors.push(message.text())));
-  page.on('request', (request) => void (/^(?:file|blob):/.test(request.url()) || errors.push(`asks for ${request.url()}`)));
-  errorsOf.set(page, errors);
-  await page.goto(pathToFileURL(join(folder, file)).href);
-  await page.locator('.row').first().waitFor();
-  return page;
+/** Writes the page of seed 1 of a simulation, and opens it. */
+function pageOf(name: string, body: string, command = `kelpie-dst run --scenario ./${name}.sim.js --seed 1`): Promise<Page> {
+  project.write({
+    [`${name}.sim.js`]: `import { simulation } from 'kelpie-dst'; export default simulation('${name}', async (sim) => { ${body} });`,
+  });
+  project.shell(`${command} --html ${name}.html`);
+  return opened(`${name}.html`);
 }
 
-/** Closes a page that had no error. What its security policy forbids is one too. */
-async function close(page: Page): Promise<void> {
-  expect(errorsOf.get(page)).toEqual([]);
-  await page.close();
-}
+const boxOf = async (page: Page, selector: string) => (await page.locator(selector).first().boundingBox()) ?? expect.fail(selector);
 
-const textOf = (page: Page, selector: string): Promise<string> => page.locator(selector).first().innerText();
+/** The index of the selected event in the diagram, the log and the URL, if the first two have it in view. */
+async function selections(page: Page): Promise<readonly (string | null)[]> {
+  const inView = async (selector: string, pane: string): Promise<string | null> => {
+    const { y } = await boxOf(page, selector);
+    const frame = await boxOf(page, `${pane} .scroller`);
+    return y >= frame.y && y < frame.y + frame.height ? page.locator(selector).getAttribute('data-index') : `${selector} is out of view`;
+  };
+  return [
+    await inView('.row.picked', '.left'),
+    await inView('.line.picked', '.log'),
+    new URLSearchParams(page.url().split('#')[1]).get('event'),
+  ];
+}
 
 /** The texts of these elements that lie beside the visible part of the diagram, or that their own box cuts off. */
 const cutOff = (page: Page, selector: string): Promise<unknown> =>
@@ -71,29 +58,16 @@ const cutOff = (page: Page, selector: string): Promise<unknown> =>
   }`);
 
 describe.skipIf(!hasChromium)('the page of a failure', () => {
-  let traceHash: string;
   beforeAll(() => {
-    const { code, stdout } = kelpie(
-      'run',
-      '--scenario',
-      'kelpie-cluster',
-      '--seed',
-      '28',
-      '--bug',
-      'racy-claim',
-      '--html',
-      'race.html',
-      '--json',
-    );
+    const { code } = kelpie('run', '--scenario', 'kelpie-cluster', '--seed', '28', '--bug', 'racy-claim', '--html', 'race.html');
     expect(code).toBe(1);
-    ({ traceHash } = JSON.parse(stdout) as Run);
   }, HOOK_MS_MAX);
 
   test.each([
     { width: 1_440, height: 900, colorScheme: 'light' },
     { width: 800, height: 600, colorScheme: 'dark' },
   ] as const)('says what went wrong at $width x $height, $colorScheme', { tags: 'full' }, async ({ width, height, colorScheme }) => {
-    const page = await opened('race.html', { viewport: { width, height }, colorScheme });
+    const page = await opened('race.html', { width, height, colorScheme });
     expect(await textOf(page, 'h1')).toBe('Broken invariant: An actor is active in one place.');
     const rows = await page.locator('.row').count();
     expect(rows).toBeGreaterThanOrEqual(6);
@@ -104,7 +78,6 @@ describe.skipIf(!hasChromium)('the page of a failure', () => {
     expect(await page.evaluate('document.documentElement.scrollWidth <= innerWidth')).toBe(true);
     const paper = await page.evaluate('getComputedStyle(document.body).backgroundColor');
     expect(paper).toBe(colorScheme === 'dark' ? 'rgb(20, 23, 28)' : 'rgb(255, 255, 255)');
-    await close(page);
   });
 
   test('follows causes, searches and filters', async () => {
@@ -126,37 +99,120 @@ describe.skipIf(!hasChromium)('the page of a failure', () => {
     expect((await page.locator('.line').allInnerTexts()).every((line) => / n3 /.test(line))).toBe(true);
     await page.keyboard.press('Escape');
     await page.getByRole('button', { name: 'Everything' }).click();
-    expect(await page.locator('.row').count()).toBe(await page.locator('.line').count());
-    await close(page);
-  });
-
-  test('runs again in the page: with the same hash, and without a fault', { tags: 'full' }, async () => {
-    const page = await opened('race.html');
-    await page.locator('#run-again').click();
-    await page.locator('.result.fails').waitFor();
-    expect(await textOf(page, '.result code')).toBe(`${traceHash}, the same as on the command line`);
-    await page.getByLabel('Keep clock/freeze#1', { exact: true }).uncheck();
-    await page.getByRole('button', { name: 'Show this run' }).click();
-    const back = page.getByRole('button', { name: 'Back to the original failure' });
-    await back.waitFor();
-    expect(await page.locator('.commands, .debug').count()).toBe(0);
-    await back.click();
-    expect(await textOf(page, 'h1')).toBe('Broken invariant: An actor is active in one place.');
-    await close(page);
+    expect(await page.locator('.row:not(.picked)').count()).toBe(await page.locator('.line:not(.picked)').count());
   });
 
   test('has no path of this machine, and only its own style and script', { tags: 'full' }, () => {
-    const html = readFileSync(join(folder, 'race.html'), 'utf8');
-    expect(html).not.toContain(folder);
+    const html = project.read('race.html');
+    expect(html).not.toContain(project.directory);
     expect(html.match(/default-src[^"]*/)?.[0]).toMatch(
-      /^default-src &#39;none&#39;; style-src &#39;sha256-\S+; script-src &#39;sha256-\S+; worker-src blob:; base-uri &#39;none&#39;; form-action &#39;none&#39;$/,
+      /^default-src &#39;none&#39;; style-src &#39;sha256-\S+; script-src &#39;sha256-\S+; base-uri &#39;none&#39;; form-action &#39;none&#39;$/,
     );
+  });
+});
+
+describe.skipIf(!hasChromium)('the page of a lost entry of the log', () => {
+  beforeAll(() => {
+    expect(kelpie('run --scenario wal-recovery --seed 5 --bug wal-no-fsync --html wal.html').code).toBe(1);
+  }, HOOK_MS_MAX);
+
+  test.each(['file', 'http'] as const)('has one selection, which the diagram, the log and the URL keep, over %s', async (over) => {
+    const page = await opened('wal.html', { over });
+    const seen = new Set<string | null>();
+    for (let step = 0; step < 8; step++) {
+      await page.keyboard.press('ArrowLeft');
+      const [index, ...others] = await selections(page);
+      expect(others).toEqual([index, index]);
+      seen.add(index);
+    }
+    expect(seen.size).toBe(8);
+    const [before, heading] = [await selections(page), await textOf(page, '.details h2')];
+    await page.reload();
+    expect([await textOf(page, '.details h2'), await selections(page)]).toEqual([heading, before]);
+  });
+
+  test('finds the text of each row of the diagram', async () => {
+    const page = await opened('wal.html');
+    for (const row of await page.locator('.row').all()) {
+      await page.getByLabel('Search the log').fill((await row.innerText()).replaceAll('\n', ' '));
+      expect(await page.locator(`.line[data-index="${await row.getAttribute('data-index')}"]`).count()).toBe(1);
+    }
+    await page.getByLabel('Search the log').fill('n1 killed');
+    await page.keyboard.press('Enter');
+    expect(await textOf(page, '.details h2')).toMatch(/^n\d is killed/);
+  });
+
+  test('selects an event of the host whose lane is clicked', async () => {
+    const page = await opened('wal.html');
+    for (const name of await page.locator('.strip text', { hasText: /^n\d$/ }).all()) {
+      const { y, height } = (await name.boundingBox()) ?? expect.fail('no lane');
+      for (const x of [1_000, 1_100, 1_200]) {
+        await page.mouse.click(x, y + height / 2);
+        expect(await textOf(page, '.details h2 bdi')).toBe(await name.textContent());
+      }
+    }
+    await page.keyboard.press('f');
+    await page.mouse.click((await boxOf(page, '.lanes > div >> nth=2')).x + 16, (await boxOf(page, '.row.fails')).y + 10);
+    expect(await textOf(page, '.details h2 bdi')).toBe(await textOf(page, '.lanes bdi'));
+  });
+
+  test('marks the failure in the table of faults, at the time of the failure', async () => {
+    const page = await opened('wal.html');
+    const [, at] = /at ([\d.]+) s/.exec(await textOf(page, '.summary small')) ?? [];
+    expect(await page.locator('.episode b').first().getAttribute('title')).toBe(`The failure, at ${Number(Number(at).toFixed(1))} s`);
+    const [bar, mark] = [await boxOf(page, '.episode'), await boxOf(page, '.episode b')];
+    expect(mark.x).toBeCloseTo(bar.x + bar.width, -0.5);
+  });
+
+  test('has panes that the pointer and the keys resize', async () => {
+    const page = await opened('wal.html');
+    const [log, right] = [await boxOf(page, '.log'), await boxOf(page, '.right')];
+    expect(log.width).toBe(1_280);
+    await page.mouse.move(500, log.y - 1);
+    await page.mouse.down();
+    await page.mouse.move(500, log.y - 101);
+    await page.mouse.up();
+    await page.getByLabel('Resize the details').press('ArrowLeft');
+    expect((await boxOf(page, '.log')).height).toBeCloseTo(log.height + 100, -0.5);
+    expect((await boxOf(page, '.right')).width).toBeGreaterThan(right.width);
+  });
+});
+
+describe.skipIf(!hasChromium)("the page of a user's simulation", () => {
+  test('stays usable with a long message, names its hosts, and leaves text that looks like a path alone', async () => {
+    const body = `sim.host('api', (host) => host.handle((request) => request));
+      await sim.host('gateway', (host) => host.request('api', 'GET /app/orders/7 /srv/a.js:3')).finished;
+      sim.assert(false, 'orders differ: ' + 'a long line, '.repeat(200) + 'the end');`;
+    const page = await pageOf('long', body, 'HOME=/app kelpie-dst run --scenario ./long.sim.js --seed 1');
+    expect((await boxOf(page, 'h1')).height).toBeLessThan(55);
+    expect((await boxOf(page, '.left .scroller')).height).toBeGreaterThan(350);
+    expect(await textOf(page, '.whole-message')).toContain('the end');
+    expect(await textOf(page, '.rows')).toContain('GET /app/orders/7 /srv/a.js:3');
+    expect(await textOf(page, '.case')).toMatch(/Hosts\s+test, (?:api, gateway|gateway, api)\n/);
+  });
+
+  test('lets a reader select and find a timer, which is no event', async () => {
+    const page = await pageOf('timer', "await sim.sleep(1234); sim.assert(false, 'late');");
+    await page.locator('.what', { hasText: 'runs a timer' }).click();
+    expect(await textOf(page, '.details h2')).toContain('runs a timer');
+    expect(await textOf(page, '.line.picked')).toContain('runs a timer');
+    await page.getByLabel('Search the log').fill('runs a timer');
+    expect(await textOf(page, '.count')).toBe('1 event');
+  });
+
+  test('has the events before a hang', { tags: 'full' }, async () => {
+    const body = `sim.host('api', (host) => host.handle((m) => { while (m === 'b'); return m; }));
+      await sim.host('c', async (h) => { await h.request('api', 'a'); await h.request('api', 'b'); }).finished;`;
+    const page = await pageOf('hang', body, 'kelpie-dst run --scenario ./hang.sim.js --seed 1 --hang-timeout 2s');
+    expect(await page.locator('.row').last().innerText()).toContain('handles a request of c: "b"');
   });
 });
 
 describe.skipIf(!hasChromium)('the page of a pass', () => {
   test('opens on the whole run, and leads into a moment', async () => {
-    const { code, stdout } = kelpie('run', '--seed', '42', '--html', 'pass.html', '--json');
+    // Without simulations of its own, a project runs Kelpie.
+    project.write({ 'empty/package.json': '{}' });
+    const { code, output: stdout } = project.shell('cd empty && kelpie-dst run --seed 42 --html ../pass.html --json 2>/dev/null');
     const { overview } = JSON.parse(stdout) as { readonly overview: Overview };
     const deaths = overview.moments.filter(({ kind }) => kind === 'death');
     expect([code, deaths.length > 0]).toEqual([0, true]);
@@ -171,10 +227,18 @@ describe.skipIf(!hasChromium)('the page of a pass', () => {
     const before = await widthOfFault();
     await page.getByRole('button', { name: 'Around the faults' }).click();
     expect(await widthOfFault()).toBeGreaterThan(before);
+    const name = await boxOf(page, '.run-chart .name >> nth=1');
+    await page.mouse.click(1_300, name.y + 1);
+    expect(await textOf(page, '.details h2 bdi')).toBe(
+      await page
+        .locator('.run-chart .name')
+        .nth(1)
+        .evaluate((one) => one.firstChild?.textContent),
+    );
+    expect(await page.locator('.episode b, .strip .failure').count()).toBe(0);
     await page.locator('.run-chart .death').first().click();
     expect(await page.locator('.details h2').innerText()).toBe(`${deaths[0]?.host} ${deaths[0]?.words}`);
     expect(await page.evaluate('window.scrollY')).toBeGreaterThan(0);
-    await close(page);
   });
 });
 
@@ -198,16 +262,15 @@ describe.skipIf(!hasChromium)('the page of a workload', () => {
       ['lost', 2, 1],
       ['kept', 0, 0],
     ] as const) {
-      writeFileSync(join(folder, `${name}.mjs`), source(lost));
+      project.write({ [`${name}.mjs`]: source(lost) });
       expect(kelpie('run', '--scenario', `./${name}.mjs`, '--seed', '1', '--html', `${name}.html`).code).toBe(code);
     }
   }, HOOK_MS_MAX);
 
   test('opens with a lane for the failing node, and no label cut off at 1300 pixels', async () => {
-    const page = await opened('lost.html', { viewport: { width: 1_300, height: 800 } });
+    const page = await opened('lost.html', { width: 1_300 });
     expect(await page.locator('.lanes bdi').allInnerTexts()).toEqual(expect.arrayContaining(['forgetful-replica', 'replica-east']));
     expect(await cutOff(page, '.lanes > div, .what')).toEqual([]);
-    await close(page);
   });
 
   test.each(['lost', 'kept'])('has each operation on a timeline and by its latency, with the faults shaded: %s', async (name) => {
@@ -223,7 +286,6 @@ describe.skipIf(!hasChromium)('the page of a workload', () => {
     expect(await heightOf('add 2 at')).toBeLessThan(await heightOf('add 4 at'));
     await page.locator('.history-chart .call.failed').dispatchEvent('click');
     expect(await textOf(page, '.row.picked')).toMatch(/add 4 at \S+: failed, rejected/);
-    await close(page);
   });
 });
 
@@ -258,41 +320,42 @@ describe.skipIf(!hasChromium)('a page made of hostile text', () => {
       },
       trace,
       explanation: { headline: HOSTILE, events: [last - 2, last - 1, last], related: [last] },
-      reproduce: HOSTILE,
+      commands: { path: HOSTILE, ofSeed: HOSTILE, variables: {}, withheld: [HOSTILE], directory: HOSTILE, isPowerShell: false },
+      caseKind: 'seed',
+      origin: { version: HOSTILE },
+      directory: HOSTILE,
       normalKnobs: { [HOSTILE]: 1 },
-      rerun: { possible: false, why: HOSTILE },
     };
   }
 
   test('shows it as text', async () => {
-    writeFileSync(join(folder, 'hostile.html'), failurePage(hostile(30), await pageAssets(), []));
+    project.write({ 'hostile.html': failurePage(hostile(30), HOSTILE, await pageAssets()) });
     const page = await opened('hostile.html');
     expect(await page.locator('img, b b, h1 img').count()).toBe(0);
     expect(await textOf(page, 'h1')).toContain('<img src=x onerror=alert(1)>');
-    expect(await page.locator('.case .hint').innerText()).toContain('</script>');
-    await close(page);
+    expect(await textOf(page, '.commands code')).toContain('</script>');
   });
 
   test('makes elements only for the events in view, so that 100,000 open quickly', { tags: 'full' }, async () => {
-    writeFileSync(join(folder, 'long.html'), failurePage(hostile(100_000), await pageAssets(), []));
+    project.write({ 'long.html': failurePage(hostile(100_000), '', await pageAssets()) });
     const page = await opened('long.html');
     expect(await page.locator('.count').innerText()).toBe('100 000 events');
     expect(await page.locator('.line').count()).toBeLessThan(200);
-    await close(page);
+    await page.getByLabel('Search the log').fill('number=76543');
+    expect(await page.locator('.line').getAttribute('data-index')).toBe('76543');
   });
 });
 
 test('the page of a weak guarantee speaks of no order', () => {
-  writeFileSync(
-    join(folder, 'set.sim.mjs'),
-    `import { simulation } from ${JSON.stringify(built('runner/entries/index.js'))};
+  project.write({
+    'set.sim.mjs': `import { simulation } from ${JSON.stringify(built('runner/entries/index.js'))};
     export default simulation('set', async (sim) => {
       const history = sim.history('jepsen-set');
       await history.operation('ann', 'add', 1, async () => {});
       await history.operation('bob', 'read', null, async () => []);
     });`,
-  );
+  });
   expect(kelpie('run', '--scenario', './set.sim.mjs', '--seed', '0', '--html', 'set.html').code).toBe(1);
-  const title = /<title>([^<]*)/.exec(readFileSync(join(folder, 'set.html'), 'utf8'))?.[1];
+  const title = /<title>([^<]*)/.exec(project.read('set.html'))?.[1];
   expect(title).toContain('has every acknowledged element');
 });

@@ -1,12 +1,11 @@
 /** One seed gives one trace in another process, and on every release line of Node in another time zone and locale. The versions come from the registry. */
 // @module-tag slow
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { fullOnly, scaled } from '../../../src/fixtures/effort.js';
-import { bin } from '../../fixtures/built.js';
 import { npm } from '../../fixtures/user-project.js';
 
 const ELSEWHERE = { TZ: 'Asia/Kathmandu', LANG: 'tr_TR.UTF-8' };

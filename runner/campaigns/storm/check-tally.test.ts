@@ -49,3 +49,8 @@ it('lists them on the page, as text', () => {
     /<b>Lock<.*mutex.*One &lt;b&gt;holder.*holds.*2 of 3.*violated in 1 run.*that no run exercised<.*fair.*nothing to check.*1 group that no run exercised<.*<b>Audit</,
   );
 });
+
+it('counts each invariant that a run has violated, and not only the first', () => {
+  const checks = checksOf([{ position: 0, exercised: ['mutex', 'fair'], invariant: 'mutex', alsoViolated: ['fair'] }]) as StormChecks;
+  expect(stormInvariantsText(checks)).toContain('2 violated');
+});

@@ -3,9 +3,8 @@
  * `console.time`, a test runner that forwards the output). Nothing of that returns to the program.
  */
 import { withoutSecrets } from '../../core/secrets/known-secrets.js';
-import { builtin, functionKeys, globalObject, memberOf, NOT_PROVIDED, type Rule, ruled, through, unguarded } from './gate.js';
+import { functionKeys, globalObject, NOT_PROVIDED, type Rule, ruled, through, unguarded } from './gate.js';
 import type { Section } from './swap.js';
-import type { Callable } from '../../core/ambient.js';
 
 const PRINTING: ReadonlySet<string> = new Set(['debug', 'error', 'info', 'log', 'trace', 'warn']);
 

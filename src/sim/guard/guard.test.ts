@@ -12,9 +12,8 @@ import { join } from 'node:path';
 import timers from 'node:timers';
 import zlib from 'node:zlib';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
-import { type Ambient, AmbientUseError, Guard } from './guard.js';
+import { AmbientUseError, Guard } from './guard.js';
 import { OneProcessWorld } from './fixtures/one-process-world.js';
-import { randomOf } from '../random.js';
 
 const require = createRequire(import.meta.url);
 
