@@ -8,6 +8,7 @@ import type { Case, Run } from '../../src/core/run.js';
 import { currentOrigin } from '../files/current-origin.js';
 import { isPlainNetwork } from '../cases/plain-world.js';
 import type { SeedFailure } from './check-seeds.js';
+import { failedCheckOf } from '../runs/case-verdict.js';
 import type { CountedCaveat } from '../runs/caveat-counts.js';
 import { upgradeSentence, versionsSentence } from '../../reports/versions-text.js';
 import { headlineOf, verdictText } from '../../reports/headline.js';
@@ -75,7 +76,8 @@ export function severalFailures(name: string, failures: readonly SeedFailure[], 
   const titles = failures.map(({ run, unrepeated }, nth) => {
     const [violation] = run.violations;
     const title = violation?.finding === undefined ? headlineOf(unrepeated ?? run) : printable(violation.seen);
-    return `  ${nth + 1}. ${title}`;
+    const [line] = failedCheckOf(unrepeated ?? run).place?.lines ?? [];
+    return `  ${nth + 1}. ${title}${line === undefined ? '' : `  (${line})`}`;
   });
   const sections = reports.flatMap((report, nth) => ['', `--- Failure ${nth + 1} of ${reports.length} ---`, '', report]);
   return [`${name} has ${failures.length} distinct failures:`, ...titles, ...sections].join('\n');

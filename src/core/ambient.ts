@@ -11,8 +11,9 @@ export type GuardMode = 'strict' | 'adopt' | 'off';
 /**
  * What a callback waits for. `timers`, `check` (immediates) and `close` are phases of Node's event loop; the last two take no time. `pool`: work
  * of the thread pool, whose time is estimated. `pipe`: a message from another thread or process of the machine. The seed varies the last two.
+ * `io`: something else that takes exactly its time, and that faults of timers leave alone.
  */
-export type WaitKind = 'timers' | 'check' | 'close' | 'pool' | 'pipe';
+export type WaitKind = 'timers' | 'check' | 'close' | 'pool' | 'pipe' | 'io';
 
 export interface ProcessSettings {
   /** An IANA name. UTC if undefined. */

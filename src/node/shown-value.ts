@@ -4,7 +4,7 @@ import { inspect, types } from 'node:util';
 const LENGTH_MAX = 80;
 
 function textOf(value: unknown): string {
-  if (types.isNativeError(value) || value instanceof Error) return `${value.name}: ${value.message.split('\n')[0]}`;
+  if (types.isNativeError(value) || value instanceof Error) return `${value.name}: ${value.message}`.replace(/\n.*/s, '');
   const whole = inspect(value, { depth: 2, breakLength: Number.POSITIVE_INFINITY, compact: true, customInspect: false });
   // The fields of a client or a socket say nothing, so an instance that does not fit has only its class.
   const [, name] = whole.length > LENGTH_MAX ? (/^(?:<ref \*\d+> )?([A-Z]\w*) \{/.exec(whole) ?? []) : [];

@@ -18,11 +18,20 @@ async function placesIn(code: string): Promise<readonly (string | undefined)[]> 
   const program = createRequire(import.meta.url)(join(project, 'shop.cjs')) as (sim: object) => Promise<void>;
   await program({
     assert: (holds: boolean) => holds || places.push(placeOf(new Error('here'))?.id),
+    generated: (message: string) => places.push(JSON.stringify({ ...placeOf(new Error('here'), message, true), lines: [] })),
     always: (_name: string, check: () => string) => places.push(placeOf(new Error('here'), check())?.id),
   }).catch((error: Error) => places.push(placeOf(error)?.id));
   expect(places).not.toContain(undefined);
   return places;
 }
+
+test.each([
+  ['the path to a check', "const check = () => sim.generated('lost'); (() => check())(); check();", 1],
+  ['the values in its message', "for (const key of ['x', 'y']) sim.generated(key + ' is lost');", 1],
+  ['the message that a helper gets', "const check = (text) => sim.generated(text); check('lost'); check('twice');", 2],
+])('after generated calls, %s gives this many places', async (_, code, count) => {
+  expect(new Set(await placesIn(code)).size).toBe(count);
+});
 
 const HELPER = "async function check(n) { if (n > 1) await null; sim.assert(n < 0, 'wrong'); }";
 

@@ -104,6 +104,7 @@ export class ProcessTimers {
     const loop = this.#loop;
     if (loop === undefined) return this.#timer(kind === 'pool' ? 0 : micros, callback);
     if (kind === undefined) return this.#timer(micros, callback);
+    if (kind === 'io') return this.#kernel.timer(micros, this.#process, callback);
     if (kind === 'pool' || kind === 'pipe') {
       return this.#kernel.timer(kind === 'pool' ? loop.poolMicros(micros) : micros + loop.handoverMicros(), this.#process, callback);
     }

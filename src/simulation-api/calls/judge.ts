@@ -104,7 +104,7 @@ export class Judge {
     this.#checks.found(
       'calls/error',
       STATEMENTS['calls/error'],
-      `${name} fails`,
+      `an unexpected error in ${name}`,
       { finding, seen },
       error instanceof Error ? error : undefined,
     );

@@ -29,7 +29,7 @@ export class Timing {
     else if (gap === 'microtask') afterMicrotasks(1, run);
     else if (gap === '3 microtasks') afterMicrotasks(3, run);
     else if (gap === 'turn') this.#process.after(0, run, 'check');
-    else this.#process.after(micros(gap), run);
+    else this.#process.after(micros(gap), run, 'io');
   }
 
   sleep(ms: number): Promise<void> {
@@ -48,7 +48,7 @@ export class Timing {
       this.#nested.delete(run);
       work(callback === undefined ? CALLBACK_WAIT_MS : { inside: callback });
     };
-    const timer = this.#process.after(micros(CALLBACK_WAIT_MS), () => run());
+    const timer = this.#process.after(micros(CALLBACK_WAIT_MS), () => run(), 'io');
     this.#nested.add(run);
   }
 }
