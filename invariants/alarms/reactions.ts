@@ -7,7 +7,7 @@ import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { RETRY_PAUSE } from '../../src/kelpie/tuning.js';
 import { isCurrent, isVoter, type Member, ROUNDS_TO_LEARN } from '../bookkeeping/members.js';
-import { DRIFT_ONE_IN } from '../bookkeeping/node-settings.js';
+import { withMargin } from '../bookkeeping/margin.js';
 import type { Facts, On, Row, Verdict } from '../tables/row.js';
 import { STORE_DELAYS } from './alarm.js';
 
@@ -61,8 +61,7 @@ function judge({ micros, missing }: Reaction, cluster: Cluster): Verdict {
   const { facts, now, running, calmMicros } = cluster;
   const setting = (name: string): number => Math.max(...running.map(({ event, node }) => facts.settings.of({ ...event, node }, name)));
   const allowed = micros(setting, cluster) + ROUNDS_TO_LEARN * setting('heartbeatMicros');
-  if (running.length === 0 || !(calmMicros > allowed + allowed / DRIFT_ONE_IN + MESSAGES_TO_ACT * (facts.messageMicros ?? 0)))
-    return undefined;
+  if (running.length === 0 || !(calmMicros > withMargin(allowed + MESSAGES_TO_ACT * (facts.messageMicros ?? 0)))) return undefined;
   facts.comparisons++;
   const wrong = missing(cluster);
   if (wrong === undefined) return undefined;
@@ -187,7 +186,7 @@ const admissions: Row = {
         // An attempt that has failed ends with its slowest seed, and the next one gives each seed a round before it asks another.
         const attemptMicros = registered.size * setting('heartbeatMicros');
         const allowed = setting('forwardMicros') + RETRY_PAUSE.max + 2 * attemptMicros + MESSAGES_TO_ACT * messageMicros;
-        if (!(calmMicros > allowed + allowed / DRIFT_ONE_IN)) return undefined;
+        if (!(calmMicros > withMargin(allowed))) return undefined;
         const seen = `it is still outside after ${calmMicros} us without a fault`;
         return violationAt(
           now,

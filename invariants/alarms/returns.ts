@@ -15,6 +15,8 @@ export const stopsReturnAll: Row = {
     const processes = new PerProcess((): Holdings => new Map());
     /** Actors whose code the node no longer waits for. Each may wait for one timer. */
     const hanging = new PerProcess(() => new Set<string>());
+    /** Actors whose hook has hung until its own timeout, which may come after the stop has ended its wait for releases. */
+    const timedOut = new PerProcess(() => new Set<string>());
     const of = (event: TraceEvent): Holdings => processes.of(event);
     const lease = (actor: string): string => `the lease of ${actor}`;
     const takes = ({ actor }: { readonly actor: string }, event: TraceEvent): undefined => void of(event).set(lease(actor), event);
@@ -35,8 +37,11 @@ export const stopsReturnAll: Row = {
         'migrate.move': gives,
         // Its hook may hang. A claim is released only after the code of its actor.
         'deactivate.start': gives,
-        'deactivate.done': takes,
-        rollback: (undone, event) => (undone.request === null && undone.reason === 'ended' ? gives(undone, event) : undefined),
+        'deactivate.done': (done, event) => (timedOut.of(event).delete(done.actor) ? undefined : takes(done, event)),
+        rollback(undone, event) {
+          if (undone.request === null && undone.reason === 'timeout' && truth.isStopping(event.node)) timedOut.of(event).add(undone.actor);
+          return undone.request === null && undone.reason === 'ended' ? gives(undone, event) : undefined;
+        },
         'activate.drop': (drop, event) => (drop.codeRuns === true || drop.reason === 'lease-lost' ? gives(drop, event) : undefined),
         'invoke.overrun': ({ actor }, event) => void hanging.of(event).add(actor),
         'invoke.code-end': ({ actor }, event) => void hanging.of(event).delete(actor),

@@ -185,6 +185,21 @@ const lostSandboxes = alarm('A node cannot use the suspended files of a sandbox 
   }),
 }));
 
+const orphans = alarm(
+  'A node removes a sandbox as an orphan only if its host or the node was in trouble, or it has given up a start.',
+  () => {
+    /** The host lists such a sandbox before its slot knows the name. */
+    const hasGivenUpStart = new Set<NodeId>();
+    return {
+      'sandbox.change': ({ from, to }, { node }) => void (from === 'creating' && to === 'destroying' && hasGivenUpStart.add(node)),
+      'sandbox.sweep': ({ sandbox }, { node }) =>
+        hasGivenUpStart.has(node)
+          ? undefined
+          : { does: `removes ${sandbox} as an orphan`, troubles: ['sandbox', 'timers'], absent: [node] },
+    };
+  },
+);
+
 export const RUNTIME_ALARMS: readonly Row[] = [
   losses,
   expiries,
@@ -195,4 +210,5 @@ export const RUNTIME_ALARMS: readonly Row[] = [
   blame,
   unusableJournals,
   lostSandboxes,
+  orphans,
 ];

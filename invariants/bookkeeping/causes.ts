@@ -32,11 +32,21 @@ export type Cause =
   | 'malformed-message'
   // Every node that had registered has ended, or was asked to stop.
   | 'cluster-down'
+  // A node has stopped without releasing an actor, whose lease must then run out as after a kill.
+  | 'unreleased'
   | 'lease.expire-local'
   | 'lease.lost';
 
 /** Before the first of these, only messages take time. A graceful restart is none of them. */
-export const DISTURBANCES: readonly Cause[] = ['slowing-fault', 'buggify-delay', 'kill', 'pause', 'lease.expire-local', 'lease.lost'];
+export const DISTURBANCES: readonly Cause[] = [
+  'slowing-fault',
+  'buggify-delay',
+  'kill',
+  'pause',
+  'unreleased',
+  'lease.expire-local',
+  'lease.lost',
+];
 
 /** For how long each cause goes on after its source has ended. */
 export type Aftermaths = ReadonlyMap<Cause, Micros>;

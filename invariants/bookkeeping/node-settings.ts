@@ -4,6 +4,7 @@ import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { type ViolationDetails, violationAt } from '../../src/core/invariant.js';
 import { DEADLINE_GRAIN_MICROS } from '../../src/kelpie/tuning.js';
+import { withMargin } from './margin.js';
 
 /** A monotonic clock is off by less than one part in this many, also beyond the fault budget. */
 export const DRIFT_ONE_IN = 10;
@@ -34,11 +35,16 @@ export class NodeSettings {
     return this.#settings.get(node)?.[setting] ?? Number.NaN;
   }
 
+  /** The lowest value among all nodes. */
+  least(setting: string): number {
+    return Math.min(...[...this.#settings.values()].map((settings) => settings[setting] ?? Number.POSITIVE_INFINITY));
+  }
+
   /** @param what completes "n1 ... for at most". */
   atMost(from: TraceEvent | undefined, to: TraceEvent, what: string, bound: Bound): ViolationDetails | undefined {
     const micros = this.#micros(to, bound);
     if (from !== undefined && !Number.isNaN(micros)) this.comparisons++;
-    const isLate = from !== undefined && to.at - from.at > micros + micros / DRIFT_ONE_IN + GRAIN_MICROS;
+    const isLate = from !== undefined && to.at - from.at > withMargin(micros);
     return isLate ? broken(from, to, `${what} for at most ${micros} us`, bound) : undefined;
   }
 

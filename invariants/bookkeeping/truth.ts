@@ -1,6 +1,6 @@
 /**
  * What has happened to a cluster: which processes run, and until when each cause of `causes.ts` was at work. Only
- * `cluster-down` and lost leases rest on events of the runtime. A fault counts for all hosts, since its events do not name them.
+ * `cluster-down`, `unreleased` and lost leases rest on events of the runtime. A fault counts for all hosts, since its events do not name them.
  */
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
@@ -11,7 +11,7 @@ import { PerProcess, PROCESS_ENDS } from './processes.js';
 
 export const TRUTH_TYPES = [
   ...(['fault', 'phase', 'choice', 'boot', ...PROCESS_ENDS, 'stop', 'pause', 'resume'] as const),
-  ...(['node.register', 'node.stop', 'lease.expire-local', 'lease.lost', 'trouble.begin', 'trouble.end'] as const),
+  ...(['node.register', 'node.stop', 'node.leave', 'lease.expire-local', 'lease.lost', 'trouble.begin', 'trouble.end'] as const),
 ];
 
 /** With slower messages, transactions run out of time and are tried again. */
@@ -119,6 +119,9 @@ export class Truth {
         break;
       case 'node.stop':
         this.#unregister(event);
+        break;
+      case 'node.leave':
+        if (body.unreleased > 0) this.#note('unreleased', event);
         break;
       case 'node.register':
         if (this.untilMicros(['cluster-down']) === LASTS) this.#note('cluster-down', event);

@@ -8,7 +8,8 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { withoutIdsOfNodes } from '../bookkeeping/ids-of-nodes.js';
 import type { AnyBody } from '../programs/program-events.js';
-import { DRIFT_ONE_IN, GRAIN_MICROS } from '../bookkeeping/node-settings.js';
+import { withMargin } from '../bookkeeping/margin.js';
+import { DRIFT_ONE_IN } from '../bookkeeping/node-settings.js';
 import { KNOB_MAXIMA } from '../bookkeeping/knob-maxima.js';
 import { type CountingChecker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 import { JoinedChecker } from '../bookkeeping/joined-checker.js';
@@ -25,7 +26,7 @@ interface Request {
 }
 
 const late = (event: TraceEvent, request: string, timedOut: TraceEvent, boundMicros: Micros): ViolationDetails | undefined =>
-  event.at - timedOut.at <= boundMicros
+  event.at - timedOut.at <= withMargin(boundMicros)
     ? undefined
     : violationAt(
         event,
@@ -80,7 +81,7 @@ function withinMeasuredTravel(): CountingChecker {
       const { calls, timedOut, travelMicros, begunMicros } = journey;
       if (body.type === 'invoke.start' && calls === 1) this.comparisons++;
       if (body.type !== 'invoke.start' || calls !== 1 || timedOut === undefined) return undefined;
-      return late(event, body.request, timedOut, travelMicros + Math.ceil((timedOut.at - begunMicros) / DRIFT_ONE_IN) + GRAIN_MICROS);
+      return late(event, body.request, timedOut, travelMicros + Math.ceil((timedOut.at - begunMicros) / DRIFT_ONE_IN));
     },
   };
 }

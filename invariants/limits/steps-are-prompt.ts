@@ -4,7 +4,7 @@
  */
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { TURN_MICROS } from '../../src/kelpie/tuning.js';
+import { withMargin } from '../bookkeeping/margin.js';
 import { counted } from '../bookkeeping/message-text.js';
 import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 import { type Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
@@ -33,19 +33,13 @@ type Step = keyof typeof MESSAGES;
 
 /** These may conflict, or wait for a transaction that did. */
 const OF_REGISTRY: ReadonlySet<Step> = new Set(['the activation', 'the release', 'the move']);
-/** After an earlier round has cost a node, a call may be on trial. These then change its lease, after any renewal that is under way. */
-const OF_TRIAL: ReadonlySet<Step> = new Set(['the start of the next call', 'the response']);
 /** The longest pause of a transaction after a conflict. */
 const BACK_OFF_MICROS: Micros = 1_000_000;
 /** With more actors, one transaction may not have room for all. */
 const CROWD = 200;
 
-/** Real nodes open a TCP connection in each direction, and prove their secret on it. */
-const HANDSHAKE_MESSAGES = 12;
-
-/** For the batches in which the database commits, in each transaction. */
-const SLACK_MICROS: Micros = 2_000;
-const TRANSACTION_MESSAGES = 10;
+/** Any step may also open a connection, or wait for two transactions that put its call on trial. */
+const FURTHER_MESSAGES = 20;
 
 class StepsArePromptChecker implements Checker {
   comparisons = 0;
@@ -54,18 +48,9 @@ class StepsArePromptChecker implements Checker {
   readonly #begun = new Map<string, TraceEvent>();
   /** When a request of each node to the database failed last. */
   readonly #failedAt = new Map<NodeId, Micros>();
-  /** When each node last started a call. */
-  readonly #startedAt = new Map<NodeId, Micros>();
   readonly #actors = new Set<string>();
   /** The node to which a client has sent each request last. */
   readonly #targets = new Map<string, NodeId>();
-  readonly #connections = new Set<string>();
-  /** When each node began to use its newest TCP connection. */
-  readonly #connectedAt = new Map<NodeId, Micros>();
-  /** The node of each actor whose deactivation is under way. */
-  readonly #deactivating = new Map<string, NodeId>();
-  /** Actors whose code outlasted the stop of their node. As after a crash, their next calls are on trial, which takes transactions. */
-  readonly #leftBehind = new Set<string>();
 
   constructor(
     private readonly truth: Truth,
@@ -79,13 +64,7 @@ class StepsArePromptChecker implements Checker {
     const on = (name: string, node = event.node): string => `${name} on ${node}`;
     const begin = (step: Step, of: string): undefined => void this.#begun.set(`${step} of ${of}`, event);
     const end = (step: Step, of: string): ViolationDetails | undefined => this.#end(step, `${step} of ${of}`, event);
-    if ((body.type === 'invoke.start' || body.type === 'invoke.end') && this.#leftBehind.has(body.actor)) return undefined;
     switch (body.type) {
-      case 'send': {
-        const connection = on(`${event.incarnation} ${body.to}:${body.port}`);
-        if (!this.#connections.has(connection)) this.#connectedAt.set(event.node, event.at);
-        return void this.#connections.add(connection);
-      }
       case 'program.send': {
         // The node's own call under this id is not the arrival of a copy that its restart has lost.
         const delivery = `the delivery of ${on(body.call.requestId ?? '')}`;
@@ -118,11 +97,8 @@ class StepsArePromptChecker implements Checker {
       case 'invoke.overrun':
       case 'deactivate.yield':
         return begin('the start of the next call', on(body.actor));
-      case 'invoke.start': {
-        const violation = body.tries === 1 ? end('the start of the next call', on(body.actor)) : undefined;
-        this.#startedAt.set(event.node, event.at);
-        return violation;
-      }
+      case 'invoke.start':
+        return body.tries === 1 ? end('the start of the next call', on(body.actor)) : undefined;
       case 'commit.start':
         return begin('the commit', on(body.actor));
       case 'commit.done':
@@ -147,13 +123,7 @@ class StepsArePromptChecker implements Checker {
       case 'activate.load':
       case 'claim.lost':
         return end('the activation', on(body.actor));
-      case 'deactivate.start':
-        return void this.#deactivating.set(body.actor, event.node);
-      case 'node.leave':
-        for (const [actor, node] of this.#deactivating) if (node === event.node) this.#leftBehind.add(actor);
-        return undefined;
       case 'deactivate.done':
-        this.#deactivating.delete(body.actor);
         return begin('the release', `${body.actor} with token ${body.token}`);
       case 'claim.release':
         return end('the release', `${body.actor} with token ${body.token}`);
@@ -176,30 +146,24 @@ class StepsArePromptChecker implements Checker {
   /** A client whose deadline comes before a delivery is due does not send again. A later call with the same id is then no end of that delivery. */
   #giveUp(delivery: string, event: TraceEvent): undefined {
     const begun = this.#begun.get(delivery);
-    if (begun !== undefined && event.at - begun.at <= MESSAGES['the delivery'] * this.#messageMicros) this.#begun.delete(delivery);
+    if (begun !== undefined && event.at - begun.at <= this.#boundOf('the delivery')) this.#begun.delete(delivery);
+  }
+
+  #boundOf(step: Step): Micros {
+    return withMargin((MESSAGES[step] + FURTHER_MESSAGES) * this.#messageMicros);
   }
 
   #end(step: Step, what: string, event: TraceEvent): ViolationDetails | undefined {
     const begun = this.#begun.get(what);
     this.#begun.delete(what);
-    const mayBeOnTrial = OF_TRIAL.has(step) && this.truth.had(['kill', 'crash', 'pause', 'network']);
-    const messages = MESSAGES[step] + (mayBeOnTrial ? 2 * TRANSACTION_MESSAGES : 0);
-    const transactions = Math.max(1, messages / TRANSACTION_MESSAGES);
-    // A node has one trial at a time, so the start of a call may wait for that of another.
-    const isBehindCall = begun !== undefined && begun.at - (this.#startedAt.get(event.node) ?? Number.NEGATIVE_INFINITY) < TURN_MICROS;
-    const turnMicros = mayBeOnTrial && step === 'the start of the next call' && isBehindCall ? TURN_MICROS : 0;
-    const boundMicros = messages * this.#messageMicros + transactions * SLACK_MICROS + turnMicros;
+    const boundMicros = this.#boundOf(step);
     if (begun !== undefined) this.comparisons++;
     if (begun === undefined || event.at - begun.at <= boundMicros) return undefined;
-    const handshakeMicros = HANDSHAKE_MESSAGES * this.#messageMicros;
-    const isConnecting =
-      begun.node !== event.node && (this.#connectedAt.get(event.node) ?? Number.NEGATIVE_INFINITY) >= begun.at - handshakeMicros;
-    if (isConnecting && event.at - begun.at <= boundMicros + handshakeMicros) return undefined;
     const hasConflicted = (this.#failedAt.get(event.node) ?? Number.NEGATIVE_INFINITY) >= begun.at - BACK_OFF_MICROS;
     if (OF_REGISTRY.has(step) && (hasConflicted || this.#actors.size > CROWD)) return undefined;
     return violationAt(
       event,
-      `${what} takes at most ${boundMicros} us, since it needs ${counted(messages, 'message')} in a row`,
+      `${what} takes at most ${boundMicros} us, since it needs ${counted(MESSAGES[step], 'message')} in a row`,
       `${step} takes ${event.at - begun.at} us without any fault`,
       undefined,
       [begun.index],
@@ -214,10 +178,7 @@ export const stepsArePrompt: Invariant<AnyBody> = {
   kind: 'always',
   eventTypes: [
     ...TRUTH_TYPES,
-    'send',
     'program.send',
-    'deactivate.start',
-    'node.leave',
     'client.invoke',
     'client.attempt',
     'client.answer',

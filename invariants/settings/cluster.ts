@@ -4,7 +4,7 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { localKey } from '../bookkeeping/event-keys.js';
 import { count, type Rule, span } from '../tables/bounds.js';
 import type { On } from '../tables/row.js';
-import { COOL_DOWN, COUNTS, type Promises, UNDER_LEASE, WAITS, RETIRED } from './promises.js';
+import { COOL_DOWN, COUNTS, type Promises, TIMEOUTS, UNDER_LEASE, WAITS, RETIRED } from './promises.js';
 
 /** A response with a commit needs no such rule, because commits are fenced. */
 const answersUnderLease: Rule = {
@@ -36,6 +36,8 @@ const suspectsWait: Rule = {
       from: { 'heartbeat.suspect': ({ member, nodeLife }) => `${member} ${nodeLife}` },
       to: { 'failover.plan': ({ member, nodeLife, term }) => (takenOver.has(term) ? undefined : `${member} ${nodeLife}`) },
       bound: ({ settings }, _from, to) => ({
+        // The primary also acts on the reports of other members.
+        value: settings.least('heartbeatMicros'),
         times: settings.of(to, 'heartbeatsMissedFailed') - settings.of(to, 'heartbeatsMissedSuspect'),
       }),
     }).start(facts, 'heartbeatMicros', direction);
@@ -121,7 +123,17 @@ export const LEASE_PROMISES = {
     atLeast: [movesCoolDown],
   },
   migrationStepMicros: {
-    atMost: RETIRED,
+    atMost: [
+      span({
+        id: TIMEOUTS,
+        what: 'waits for the target of a move',
+        from: { 'migrate.stop': ({ migration }) => migration },
+        to: {
+          'migrate.transfer': ({ migration }) => migration,
+          'migrate.abort': ({ migration, step }) => (step === 'transfer' ? migration : undefined),
+        },
+      }),
+    ],
     atLeast: RETIRED,
   },
 } satisfies Promises;

@@ -3,7 +3,8 @@ import { violationAt } from '../../src/core/invariant.js';
 import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { PerProcess, PROCESS_ENDS } from '../bookkeeping/processes.js';
-import { type Bound, DRIFT_ONE_IN } from '../bookkeeping/node-settings.js';
+import { withMargin } from '../bookkeeping/margin.js';
+import type { Bound } from '../bookkeeping/node-settings.js';
 import type { Trouble } from '../bookkeeping/causes.js';
 import { applied, type Facts, forTypesOf, type On, type Row, type RowChecker, type Verdict } from './row.js';
 
@@ -147,9 +148,6 @@ export function deadline({ what, isAction = false, from, until = {}, unless, mes
   };
 }
 
-/** Timers are rounded, and the disk takes some milliseconds for each operation. */
-const SLACK_MICROS: Micros = 200_000;
-
 export interface Waiting extends Pick<Deadline, 'what' | 'isAction' | 'unless' | 'messages'> {
   readonly begin: TraceEvent;
   readonly now: TraceEvent;
@@ -160,7 +158,7 @@ export interface Waiting extends Pick<Deadline, 'what' | 'isAction' | 'unless' |
 /** A violation if the node of `begin` has had its time without any of the troubles. */
 export function overdue({ truth, messageMicros = 0 }: Facts, waiting: Waiting): Verdict {
   const { begin, now, what, setting, unless, messages, micros } = waiting;
-  const allowed = micros + micros / DRIFT_ONE_IN + messages * messageMicros + SLACK_MICROS;
+  const allowed = withMargin(micros + messages * messageMicros);
   if (truth.isSlow || !(now.at - begin.at > allowed)) return undefined;
   const since = Math.max(begin.at, truth.untilMicros(unless), truth.absentMicros(begin.node));
   if (now.at - since <= allowed) return undefined;

@@ -31,7 +31,7 @@ class RepeatingClient implements WorkloadClient<KeyedOperation> {
     if (operation.kind === 'agent') return this.agents.perform(operation);
     const { op, agent, deadlineMicros } = operation;
     const repetition: Repetition = operation.kind === 'repeat' ? { times: operation.times } : { times: 1, key: operation.of };
-    return this.agents.rememberRepeatedly(op, agent, deadlineMicros, repetition);
+    return this.agents.rememberRepeatedly(op, agent, deadlineMicros, repetition).then(() => undefined);
   }
 }
 

@@ -106,15 +106,15 @@ interface Plan {
   readonly aim: Aim;
   readonly how: 'crash' | 'stop';
   readonly downMicros: Micros;
-  /** Runs when the nodes are back. */
-  afterwards?(): Promise<unknown>;
+  /** Runs when the nodes are back, with the result of `work`. */
+  afterwards?(result: unknown): Promise<unknown> | undefined;
 }
 
 function planOf(user: User, { op, client, atMicros, deadlineMicros }: Crash, moment: (typeof MOMENTS)[number]): Plan {
   const slot = (name: string): OperationSlot => ({ op: `${op}-${name}`, client, atMicros, deadlineMicros });
   const audit = (name: string): Promise<void> => user.perform({ ...slot(name), kind: 'audit', ledger: 'l1' });
   const migrate = (to: NodeId): Promise<void> => user.perform({ ...slot(to), kind: 'migrate', ledger: 'l1', to });
-  const remember = (): Promise<void> => user.agents.rememberRepeatedly(`${op}-remember`, 'g1', deadlineMicros, { times: 1 });
+  const remember = (): Promise<boolean> => user.agents.rememberRepeatedly(`${op}-remember`, 'g1', deadlineMicros, { times: 1 });
   const message = (): Promise<void> =>
     user.perform({ ...slot('message'), kind: 'agent', action: 'message', agent: 'g1', text: 'use count {"name":"c"}' });
   const atPeerCall: Aim = (event, node) => event.type === 'peer.call' && [node];
@@ -137,7 +137,13 @@ function planOf(user: User, { op, client, atMicros, deadlineMicros }: Crash, mom
     case 'stop-in-step':
       return { work: message, aim: atPeerCall, how: 'stop', downMicros: SECOND };
     case 'key':
-      return { ...shortCrash, work: remember, aim: (event, node) => event.type === 'agent.update' && [node], afterwards: remember };
+      return {
+        ...shortCrash,
+        work: remember,
+        aim: (event, node) => event.type === 'agent.update' && [node],
+        // An operation that has failed must have no effect, so its name cannot be used again.
+        afterwards: (hasSucceeded) => (hasSucceeded === true ? remember() : undefined),
+      };
     case 'reminder':
       // No node is left that has seen the clock of reminders run.
       return {
@@ -164,8 +170,8 @@ async function carryOut(clock: Clock, fleet: Fleet, plan: Plan): Promise<void> {
     await clock.sleep(plan.downMicros);
     for (const host of victims) host.restart();
   };
-  await Promise.all([strike(), plan.work()]);
-  await plan.afterwards?.();
+  const [, result] = await Promise.all([strike(), plan.work()]);
+  await plan.afterwards?.(result);
 }
 
 async function interruptMembership(clock: Clock, fleet: Fleet): Promise<void> {

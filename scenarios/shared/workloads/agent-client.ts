@@ -67,8 +67,8 @@ export class AgentClient implements WorkloadClient<AgentOperation> {
     this.#history = history;
   }
 
-  /** Sends one `remember` request several times at once, perhaps under a key that is already used. */
-  async rememberRepeatedly(op: string, agent: string, deadlineMicros: Micros, { times, key = op }: Repetition): Promise<void> {
+  /** Sends one `remember` request several times at once, perhaps under a key that is already used. Returns whether it has succeeded. */
+  async rememberRepeatedly(op: string, agent: string, deadlineMicros: Micros, { times, key = op }: Repetition): Promise<boolean> {
     const send = (): Promise<Outcome<TraceValue>> =>
       outcomeOf(this.#service.update(agent, { blocks: [blockOf(agent, op)] }, { key, deadlineMicros }));
     const entry = {
@@ -80,7 +80,8 @@ export class AgentClient implements WorkloadClient<AgentOperation> {
       refusals: ['idempotency-mismatch'],
       answer: stampOf(agent),
     };
-    await this.#history.record(entry, async () => combineOutcomes(await Promise.all(Array.from({ length: times }, send))));
+    const result = await this.#history.record(entry, async () => combineOutcomes(await Promise.all(Array.from({ length: times }, send))));
+    return result !== undefined;
   }
 
   async perform({ op, action, agent, text, deadlineMicros }: AgentOperation): Promise<void> {
