@@ -46,6 +46,8 @@ export class SimSandboxes {
   readonly #host: Host;
   readonly #node: NodeId;
   readonly #running = new Map<string, Simulated>();
+  /** As on a real host, a sandbox is listed from the first step of its start. It stays if its process dies meanwhile. */
+  readonly #starting = new Set<string>();
   /** WebAssembly programs that have been compiled. */
   readonly #compiled = new Set<string>();
   #made = 0;
@@ -63,7 +65,7 @@ export class SimSandboxes {
       create: (files) => this.#create(owner, files),
       list: async () => {
         await this.#wait(owner, SHORT_MICROS);
-        return [...this.#running.keys()].sort();
+        return [...this.#running.keys(), ...this.#starting].sort();
       },
       destroy: (id) => this.#destroy(owner, id),
     };
@@ -112,17 +114,21 @@ export class SimSandboxes {
     await this.#step(owner, id, 'create', SHORT_MICROS);
     // The caller may reuse its buffer.
     const packed = files === undefined ? undefined : new Uint8Array(files);
-    if (packed !== undefined) await this.#step(owner, id, 'receive', SHORT_MICROS, { more: travelMicros(packed) });
-    await this.#step(owner, id, 'boot', BOOT_MICROS);
+    this.#starting.add(id);
     const made: Simulated = { id, files: new Map(), commands: 0, state: 'ready' };
-    if (packed !== undefined) {
-      await this.#step(owner, id, 'unpack', SHORT_MICROS);
-      const unpacked = unpack(packed);
-      if (unpacked === undefined) throw this.#failure(owner, id, 'unpack', 'damaged', 'these bytes are not packed files');
-      made.files = unpacked;
+    try {
+      if (packed !== undefined) await this.#step(owner, id, 'receive', SHORT_MICROS, { more: travelMicros(packed) });
+      await this.#step(owner, id, 'boot', BOOT_MICROS);
+      if (packed !== undefined) made.files = await this.#unpack(owner, id, packed);
+    } catch (error) {
+      this.#starting.delete(id);
+      throw error;
     }
-    this.#running.set(id, made);
-    this.#host.emit(owner, { type: 'sandbox', sandbox: id, operation: 'create', outcome: 'ok' });
+    // One that was destroyed meanwhile fails at its first use.
+    if (this.#starting.delete(id)) {
+      this.#running.set(id, made);
+      this.#host.emit(owner, { type: 'sandbox', sandbox: id, operation: 'create', outcome: 'ok' });
+    }
     return {
       id,
       run: (command) => this.#run(owner, made, command),
@@ -131,6 +137,13 @@ export class SimSandboxes {
       pack: (bytesMax) => this.#pack(owner, made, bytesMax),
       destroy: () => this.#destroy(owner, id),
     };
+  }
+
+  async #unpack(owner: Incarnation, id: string, packed: Bytes): Promise<Map<string, string>> {
+    await this.#step(owner, id, 'unpack', SHORT_MICROS);
+    const files = unpack(packed);
+    if (files === undefined) throw this.#failure(owner, id, 'unpack', 'damaged', 'these bytes are not packed files');
+    return files;
   }
 
   /** Throws unless the sandbox runs and is in this state. */
@@ -223,10 +236,10 @@ export class SimSandboxes {
   }
 
   async #destroy(owner: Incarnation, id: string): Promise<void> {
-    if (!this.#running.has(id)) return;
+    if (!this.#running.has(id) && !this.#starting.has(id)) return;
     const verdict = await this.#step(owner, id, 'destroy', SHORT_MICROS);
     const outcome = verdict?.kind === 'phantom' ? 'ok, but it is still there' : 'gone';
-    if (outcome === 'gone') this.#running.delete(id);
+    if (outcome === 'gone' && !this.#starting.delete(id)) this.#running.delete(id);
     this.#host.emit(owner, { type: 'sandbox', sandbox: id, operation: 'destroy', outcome });
   }
 }
