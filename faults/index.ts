@@ -31,6 +31,10 @@ import { killLoop } from './crash/kill-loop.js';
 import { kill } from './crash/kill.js';
 import { powerLossNow } from './crash/power-loss.js';
 import { lateReturn } from './crash/late-return.js';
+import { duringRecovery } from './crash/during-recovery.js';
+import { lateCommit } from './database/late-commit.js';
+import { lateMessage } from './network/late-message.js';
+import { stragglers } from './network/stragglers.js';
 import { rareSteps } from './crash/rare-steps.js';
 import { rack } from './crash/rack.js';
 import { rollingUpgrade } from './crash/rolling-upgrade.js';
@@ -165,6 +169,8 @@ export const faults: readonly Fault[] = [
   reorder,
   delay,
   tailLatency,
+  stragglers,
+  lateMessage,
   slowPair,
   corrupt,
   truncate,
@@ -213,6 +219,7 @@ export const faults: readonly Fault[] = [
   killLoop,
   powerLossNow,
   rareSteps,
+  duringRecovery,
   gracefulStop,
   rack,
   lateReturn,
@@ -247,6 +254,7 @@ export const faults: readonly Fault[] = [
   slowCommit,
   slowRead,
   stuckCommits,
+  lateCommit,
   unavailable,
   throttled,
   locked,

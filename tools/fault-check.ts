@@ -116,7 +116,7 @@ function outOfReach(fault: Fault, scenario: Scenario): string | undefined {
   if (missing.length > 0) return `needs ${missing.join(', ')}`;
   if (fault.scripted === true) return 'never drawn';
   if (!isEverAllowed(fault, scenario)) return 'not in the budget';
-  if (fault.chooseSteps !== undefined) return 'only by name';
+  if (fault.chooseSteps !== undefined) return fault.places === undefined ? 'only by name' : 'places other faults';
   return fault.beyondBudget === true ? 'beyond the budget' : undefined;
 }
 

@@ -6,8 +6,8 @@ import type { Case, FaultDraw, Profile } from '../../src/core/run.js';
 import type { Budget } from '../../src/core/seams.js';
 import { modeOf } from '../../src/core/scenario-mode.js';
 import type { DrawableScenario, DrawOptions } from './case.js';
-import { effectLimitsIn, withServersFor } from './draw-effects.js';
-import { killsOnly } from '../../src/core/fault.js';
+import { effectLimitsIn, whyLeftOut, withServersFor } from './draw-effects.js';
+import { type Fault, killsOnly } from '../../src/core/fault.js';
 import { INNER_STEP_KINDS, STEP_WEIGHT } from '../../src/core/steps.js';
 
 /** What a fault costs a workload besides its own length, while clients wait for their timeouts. */
@@ -16,6 +16,8 @@ const RECOVERY_MICROS: Micros = 10_000_000;
 const RECOVERIES_MAX = 12;
 /** In these of ten seeds, faults come at steps. The others find what needs a bad network, disk or clock. */
 const SEEDS_OF_TEN = 7;
+/** Each other fault that chooses steps takes the place of `crash/rare-steps` in one of so many seeds. */
+const TURN_ONE_IN = 10;
 
 /** The actions whose faults the scenario has not left out. */
 const keptActions = (faults: DrawOptions['faults']) =>
@@ -35,7 +37,7 @@ function killsAtSteps(random: Random, draws: readonly FaultDraw[], faults: DrawO
 /**
  * The faults and the chaos phase of a seed. A list of faults that names a kill, a pause or an isolation gets just these at steps too.
  * Where that places no `crash/kill`, or the list names another kind of kill, most seeds move their own kills to steps.
- * Other scenarios than simulations get faults at steps only by name, as any other fault.
+ * Other scenarios than simulations get `crash/rare-steps` only by name, and the others that choose steps like any fault.
  * @param atTimes draws the other faults of the seed.
  */
 export function withStepFaults(
@@ -51,7 +53,17 @@ export function withStepFaults(
   const choosesSteps = only === undefined && (profile === 'swarm' || profile === 'beyond-budget');
   const movesKills = modeOf(scenario).isDiscovered && isPossible && !(choosesSteps && keptActions(faults).includes('kill'));
   const others = (): readonly FaultDraw[] => (movesKills ? killsAtSteps(random.fork('kills'), atTimes(), faults, budget) : atTimes());
-  const unchanged = (): Pick<Case, 'faults' | 'chaosMicros'> => ({ faults: others(), chaosMicros: budget.chaosMicros });
+  const lasting = (fault: Fault, durationMicros: Micros): FaultDraw => ({
+    id: fault.id,
+    label: `${fault.id}#1`,
+    params: { ...fault.draw(random.fork(fault.id), budget), startMicros: 0, durationMicros },
+  });
+  const placing = modeOf(scenario).isDiscovered && budget.nodes.length > 0 ? faults.filter(({ places }) => places !== undefined) : [];
+  const named = (micros: Micros): FaultDraw[] => placing.filter((one) => only?.includes(one.id)).map((one) => lasting(one, micros));
+  const unchanged = (): Pick<Case, 'faults' | 'chaosMicros'> => ({
+    faults: [...others(), ...named(budget.chaosMicros)],
+    chaosMicros: budget.chaosMicros,
+  });
   if (!modeOf(scenario).isDiscovered || !isPossible) return unchanged();
   const isNamed = only?.includes(id) === true;
   const actions = isNamed ? undefined : only?.flatMap((one) => actionOfFault(one) ?? []);
@@ -66,8 +78,10 @@ export function withStepFaults(
   const chaosMicros =
     givenMicros ?? budget.chaosMicros + 2 * params.longestMicros + Math.min(params.hitsMax, RECOVERIES_MAX) * RECOVERY_MICROS;
   const keepsOthers = only !== undefined || random.fork('others').chance(1, 6);
-  return {
-    faults: [...(keepsOthers ? others() : []), { id, label: `${id}#1`, params: { ...params, durationMicros: chaosMicros } }],
-    chaosMicros,
-  };
+  const takesTurn = (fault: Fault): boolean =>
+    whyLeftOut(fault, scenario) === undefined && random.fork(`turn of ${fault.id}`).chance(1, TURN_ONE_IN);
+  const other = only === undefined ? placing.find(takesTurn) : undefined;
+  const chooser =
+    other === undefined ? { id, label: `${id}#1`, params: { ...params, durationMicros: chaosMicros } } : lasting(other, chaosMicros);
+  return { faults: [...(keepsOthers ? others() : []), chooser, ...named(chaosMicros)], chaosMicros };
 }

@@ -182,7 +182,8 @@ describe('faults', () => {
     );
     const met = new Set<string>();
     const sizes = seeds(1_000).map((seed) => {
-      const ids = [...new Set(draw(seed, everything, { faults: registry, chaosMicros: 60_000_000 }).faults.map(({ id }) => id))].sort();
+      const { faults } = draw(seed, everything, { faults: registry, chaosMicros: 60_000_000 });
+      const ids = drawable.filter((id) => faults.some((fault) => fault.id === id)).sort();
       for (const [i, one] of ids.entries()) for (const other of ids.slice(i + 1)) met.add(`${one} ${other}`);
       return ids.filter((id) => !ofServers.has(id) && id !== 'database/outage').length;
     });

@@ -154,5 +154,11 @@ const scenario = storageScenario({
 /** A kill while a put is applied to the database leaves a pending entry. One at a step of the disk leaves a file half done. */
 export const walRecovery: Scenario<KelpieParts> = {
   ...scenario,
-  mainFaults: { 'crash/kill-in-transaction': 6, 'database/slow-commit': 3, 'crash/kill-before-write': 1, 'crash/kill-after-write': 1 },
+  mainFaults: {
+    'crash/kill-in-transaction': 6,
+    'database/slow-commit': 3,
+    'crash/kill-before-write': 1,
+    'crash/kill-after-write': 1,
+    'crash/during-recovery': 1,
+  },
 };

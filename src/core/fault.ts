@@ -28,6 +28,8 @@ export interface CompanionFault {
   readonly params: FaultParams;
   /** See `FaultDraw`. */
   readonly untilNext?: true;
+  /** See `FaultDraw`. */
+  readonly once?: true;
 }
 
 /** Called before each step of the chaos phase. Returns the fault that begins there, if any. */
@@ -77,6 +79,8 @@ export interface Fault<Params extends FaultParams = FaultParams> {
   held?(held: Held): void;
   /** Instead of acting itself, the fault places other faults at steps. Called once for each run. */
   chooseSteps?(params: Params, random: Random, context: StepContext): StepChooser;
+  /** The faults without which `chooseSteps` cannot work. A scenario that leaves one of them out does not get this fault either. */
+  readonly places?: readonly string[];
 }
 
 /** The part of a fault that runs a case. */

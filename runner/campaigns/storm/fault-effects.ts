@@ -2,7 +2,7 @@
  * Finds the faults that fired in a storm without any effect. Runs in which a fault fired are repeated with that fault disabled, until one
  * of them differs. If none does, the fault only seemed to be tested.
  */
-import { rareSteps } from '../../../faults/crash/rare-steps.js';
+import { choosesSteps } from '../../../faults/step-choosers.js';
 import { z } from 'zod';
 import type { Case } from '../../../src/core/run.js';
 import { caseAt, type Plan } from './plan.js';
@@ -59,7 +59,7 @@ export async function potencies(
         const { run, trail } = await completeRunAt(position);
         const labels = run.faults.filter((fault) => fault.id === id).map(({ label }) => label);
         // The id disables the faults of this kind that the run places at steps.
-        const disabled = run.faults.some((fault) => fault.id === rareSteps.id) ? [...labels, id] : labels;
+        const disabled = run.faults.some(choosesSteps) ? [...labels, id] : labels;
         if (trail === undefined) continue;
         const other = await pool.trail(run, { disabled }, trail);
         if (other?.length !== trail.length || other.at(-1) !== trail.at(-1)) return { id, tried: nth + 1, hadEffect: true };

@@ -1,6 +1,6 @@
 /** Which steps of servers a storm has seen, and which kinds of fault came directly before each. Replicas count as one host. */
 import { actionOfFault } from '../../../faults/step-actions.js';
-import { rareSteps } from '../../../faults/crash/rare-steps.js';
+import { choosesSteps } from '../../../faults/step-choosers.js';
 import type { StepFigures } from '../../../reports/storm-report.js';
 import type { Case } from '../../../src/core/run.js';
 import type { Scenario } from '../../../src/core/scenario.js';
@@ -33,7 +33,7 @@ export class StepWatch {
   /** Undefined for a case without faults at steps, which runs faster unobserved. */
   observersOf({ faults, workload, chaosMicros }: Case, scenario: Scenario): StepObservers | undefined {
     this.#steps = [];
-    if (!faults.some(({ id, before, stepWeight }) => id === rareSteps.id || (before ?? stepWeight) !== undefined)) return undefined;
+    if (!faults.some((fault) => choosesSteps(fault) || (fault.before ?? fault.stepWeight) !== undefined)) return undefined;
     const { nodes } = scenario.budget(workload, chaosMicros);
     const seen = new Map(nodes.map((node) => [node, new Set<string>()]));
     const isLedByClient = modeOf(scenario).phasesLedBy === 'client';
