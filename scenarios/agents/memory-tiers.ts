@@ -84,10 +84,13 @@ const KINDS = ['keep', 'keep', 'keep', 'forget', 'block', 'block', 'move', 'toge
 /** For the seeds that fill the working memory again and again. */
 const FILLING_KINDS = ['keep', 'keep', 'keep', 'keep', 'forget', 'together'] as const;
 
-function drawMemoryChange(random: Random, op: string, isFilling: boolean): MemoryChange {
+/** For the seeds that take the blocks of the core memory to their limits. */
+const BLOCK_KINDS = ['block', 'block', 'block', 'block', 'move', 'together'] as const;
+
+function drawMemoryChange(random: Random, op: string, kinds: readonly MemoryChange['kind'][]): MemoryChange {
   const spoils = random.chance(1, 8);
-  const label = random.pick(LABELS);
-  switch (random.pick(isFilling ? FILLING_KINDS : KINDS)) {
+  const label = pickHot(random, LABELS);
+  switch (random.pick(kinds)) {
     case 'keep': {
       const ttlMicros = random.chance(2, 3) ? random.between(100_000, 3_000_000) : null;
       return { op, spoils, kind: 'keep', key: random.pick(KEYS), length: random.pick(LENGTHS), ttlMicros };
@@ -99,7 +102,7 @@ function drawMemoryChange(random: Random, op: string, isFilling: boolean): Memor
         op,
         spoils,
         kind: 'block',
-        how: random.pick(['set', 'append', 'delete'] as const),
+        how: random.pick(['set', 'append', 'append', 'delete'] as const),
         label,
         length: random.between(0, 17_000),
       };
@@ -128,12 +131,14 @@ export const memoryTiers: Scenario<KelpieParts> = kelpieScenario({
   }),
   openClient: (context) => new MemoryClient(context),
   draw(random, chaosMicros) {
-    const isFilling = random.fork('filling').chance(1, 2);
-    const moments = drawBurstMoments(random.fork('moments'), random.fork('sizes').between(12, 30), chaosMicros);
+    const kinds = random.fork('filling').chance(1, 2) ? FILLING_KINDS : random.fork('blocks').pick([KINDS, BLOCK_KINDS, BLOCK_KINDS]);
+    // Blocks are small, so their changes cost little.
+    const count = random.fork('sizes').between(12, 30) * (kinds === BLOCK_KINDS ? 3 : 1);
+    const moments = drawBurstMoments(random.fork('moments'), count, chaosMicros);
     const operations = drawOperations(random, 2, moments, (own, slot): MindOperation => {
       const name = pickHot(own, MINDS);
       if (own.chance(1, 8)) return { ...slot, kind: 'view', mind: name };
-      return { ...slot, kind: 'think', mind: name, thought: drawMemoryChange(own, slot.op, isFilling) };
+      return { ...slot, kind: 'think', mind: name, thought: drawMemoryChange(own, slot.op, kinds) };
     });
     return { nodes: 3, clients: 2, operations };
   },

@@ -33,6 +33,8 @@ export class Cluster {
   /** A node that has died stays here until the operator notices that. */
   #inService: Set<NodeId>;
   readonly #members = new Set<NodeId>();
+  /** Those that the view of the cluster lists, as far as events have shown it. */
+  readonly #listed = new Set<NodeId>();
 
   constructor(workload: Workload, servers: Servers) {
     this.roster = firstRoster(workload);
@@ -54,7 +56,10 @@ export class Cluster {
       emit: (event, error) => {
         tracer.emit(event, error);
         if (event.type === 'member.join') this.#members.add(node);
-        for (const watcher of this.eventWatchers) watcher(event as KelpieEvent, node); // only the runtime gets this tracer
+        const own = event as KelpieEvent; // only the runtime gets this tracer
+        if (own.type === 'member.state' && (own.to === 'failed' || own.to === 'left')) this.#listed.delete(own.member);
+        else if (own.type === 'member.state') this.#listed.add(own.member);
+        for (const watcher of this.eventWatchers) watcher(own, node);
       },
     };
   }
@@ -91,7 +96,11 @@ export class Cluster {
     for (const node of nodes.filter(isWanted)) this.#inService.add(node);
   }
 
-  forgetRetired(): void {
+  /** Waits at most this long until the cluster has removed the nodes that never return. Then clients forget them too. */
+  async forgetRetired(clock: Clock, waitMicrosMax: Micros): Promise<void> {
+    const retired = [...this.#listed].filter((node) => !this.roster.nodes.includes(node));
+    const untilMicros = clock.monotonicMicros() + waitMicrosMax;
+    while (retired.some((node) => this.#listed.has(node)) && clock.monotonicMicros() < untilMicros) await clock.sleep(LOOK_MICROS);
     this.#inService = new Set(this.roster.nodes);
   }
 }

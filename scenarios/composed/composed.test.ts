@@ -12,12 +12,27 @@ import { WORKLOADS } from './workloads/index.js';
 
 const cases = Array.from({ length: 200 }, (_, seed) => draw(seed, composed, { faults }));
 
-test('200 seeds pick every workload with every trouble, in two or three rounds', () => {
+test('200 seeds pick every workload with every trouble, in up to three rounds', () => {
   const picked = cases.flatMap(({ workload }) =>
     workIn(workload.operations).flatMap(([{ name }]) => workload.troubles.map((trouble) => `${name} met ${trouble}`)),
   );
   expect(new Set(picked)).toEqual(new Set(Object.keys(pairGoals(WORKLOADS, TROUBLES))));
-  expect(new Set(cases.map(({ rounds }) => rounds))).toEqual(new Set([2, 3]));
+  expect(new Set(cases.map(({ rounds = 1 }) => rounds))).toEqual(new Set([1, 2, 3]));
+});
+
+test('seeds differ in their crowds', () => {
+  const sizes = cases.map(({ workload }) => workload.operations.length).toSorted((a, b) => a - b);
+  expect(sizes[190]).toBeGreaterThan(5 * sizes[20]);
+  expect(new Set(cases.map(({ workload }) => workload.clients - 1))).toEqual(new Set([3, 6, 10]));
+});
+
+test('nodes report settings of their own, none above that of the case', async () => {
+  const run = cases.find(({ workload: { ownSettings } }) => ownSettings?.n1.leaseMicros === 0 && ownSettings.n2.leaseMicros === undefined);
+  const knobs = { ...run.knobs, leaseMicros: 9_000_000 };
+  const workload = { ...run.workload, operations: [] };
+  const { trace } = await simulate({ ...run, knobs, workload, faults: [], rounds: 1 }, { scenario: composed, faults, record: true });
+  const leaseOf = (name) => trace.find(({ node, body }) => node === name && body.settings?.leaseMicros).body.settings.leaseMicros;
+  expect(['n1', 'n2'].map(leaseOf)).toEqual([5_000_000, 9_000_000]);
 });
 
 test('no two parts share a kind of operation', () => {

@@ -1,5 +1,5 @@
 /**
- * Kelpie as it is deployed. The seed picks workloads, troubles and settings independently, and one cluster goes through several rounds on one
+ * Kelpie as it is deployed. The seed picks workloads, troubles and settings independently, and one cluster goes through up to three rounds on one
  * store. After each, all nodes restart, and everything is used and read back. The parts are in `composed/`.
  */
 import type { Micros, Platform } from '../../src/core/ports.js';
@@ -81,7 +81,8 @@ async function verify(platform: Platform, stage: Stage<KelpieParts>): Promise<vo
   const user = userOf(platform, stage, 'verify');
   const all = workIn(stage.workload.operations);
   const isLast = stage.round().isLast;
-  clusterOf(stage).forgetRetired();
+  // In the other rounds, the restart meets a cluster that has not noticed its losses.
+  await clusterOf(stage).forgetRetired(clock, isLast ? recoveryMicros(stage.knobs) : 0);
   if (isLast) {
     await Promise.all(all.map(async ([part, operations]) => part.finish?.(user, operations)));
     await auditMemory(clock, stage.hosts, AUDIT_MICROS);
@@ -98,7 +99,7 @@ const hasFaults = (workload: Workload): boolean => troublesOf(workload).some((on
 export const composed: Scenario<KelpieParts> = {
   ...CLUSTER,
   id: 'composed',
-  summary: 'The seed picks workloads, troubles and settings, and one cluster goes through several rounds of trouble and recovery',
+  summary: 'The seed picks workloads, troubles and settings, and one cluster goes through rounds of trouble and recovery',
   sometimes: {
     ...pairGoals(WORKLOADS, TROUBLES),
     ...goalsOf(agentGoals, 'agent looked for in vain', 'idempotency key found after its node had died'),
@@ -111,7 +112,7 @@ export const composed: Scenario<KelpieParts> = {
   offers: OFFERS,
   aimsAt: ['service'],
   knobs: ALL_KNOBS,
-  rounds: [2, 2, 2, 3],
+  rounds: [1, 1, 1, 2, 2, 2, 2, 3],
   chaosMicros: [3 * SECOND, 6 * SECOND, 12 * SECOND],
   convergenceMicros: CONVERGENCE_MICROS,
   operationKinds: PROGRAM_OPERATION_KINDS,

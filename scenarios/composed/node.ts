@@ -18,6 +18,7 @@ import { bankActors } from '../shared/workloads/bank.js';
 import { notebookActors } from '../shared/workloads/notebook-actors.js';
 import { type Cluster, clusterOf } from './cluster.js';
 import { planOf } from './plan.js';
+import { settingsOf } from './settings.js';
 import { agentServices } from './workloads/agents.js';
 
 /** The default of `kelpie-node`. */
@@ -47,6 +48,7 @@ export async function serveComposed(given: Platform, stage: Stage<KelpieParts>):
   const sandboxes = isShipped ? new SandboxNode({}) : sandboxNode({ max: 2, ready: given.node === 'n3' ? 1 : 0 });
   const version = stage.rollout && (stage.isPrevious === true ? 1 : 2);
   const served = serveWatched(platform, stage, {
+    config: settingsOf(given.node, planOf(stage.workload), stage.knobs),
     strictCalls: strictness.node,
     stopMicrosMax: STOP_MICROS_MAX,
     actors: [

@@ -8,10 +8,10 @@ import type { KelpieParts } from '../../src/kelpie/parts.js';
 import type { ClientContext } from '../shared/builders/kelpie-system.js';
 import type { Strictness } from '../shared/programs/strictness.js';
 import type { Cluster, Roster } from './cluster.js';
+import type { Crowd } from './crowd.js';
 
-export interface Sizes {
+export interface Sizes extends Crowd {
   readonly nodes: number;
-  readonly clients: number;
   readonly rounds: number;
   /** Of all chaos phases together. */
   readonly workMicros: Micros;
@@ -48,7 +48,7 @@ export interface TroublePart<Act extends object = object> extends Pick<Scenario,
   /** So many of ten seeds have it. */
   readonly share: number;
   draw?(random: Random, nodes: number, chaosMicros: Micros): Act;
-  /** The nodes after the act. Faults are drawn before the run, so this must follow from the case alone. */
+  /** The nodes after the act. Faults are drawn before the run, for the nodes that follow from the case alone. */
   changeRoster?(roster: Roster, act: Act): Roster;
   /** Healing waits until it has resolved. */
   perform?(operator: Operator, act: Act): Promise<void>;

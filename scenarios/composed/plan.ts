@@ -4,32 +4,33 @@ import type { Operation, Workload } from '../../src/core/run.js';
 import { drawProvider } from '../agents/generated-agents.js';
 import { drawStrictness, type Strictness } from '../shared/programs/strictness.js';
 import { firstRoster, type Roster } from './cluster.js';
-import type { TroublePart, WorkloadPart } from './parts.js';
+import { drawCrowd } from './crowd.js';
+import type { Sizes, TroublePart, WorkloadPart } from './parts.js';
+import { drawOwnSettings, type OwnSettings } from './settings.js';
 import { TROUBLES } from './troubles/index.js';
 import { APPLICATIONS } from './workloads/applications.js';
 import { WORKLOADS } from './workloads/index.js';
 
-export type Plan = Workload & {
-  /** The nodes and clients have the settings of an unconfigured `kelpie-node`. */
-  readonly isShipped: boolean;
-  readonly strictness: Strictness;
-  /** The names of those that were picked. Only generating reads them: a run has the faults and acts that its case lists. */
-  readonly troubles: readonly string[];
-};
+export type Plan = Workload &
+  OwnSettings & {
+    /** The nodes and clients have the settings of an unconfigured `kelpie-node`. */
+    readonly isShipped: boolean;
+    readonly strictness: Strictness;
+    /** The names of those that were picked. Only generating reads them: a run has the faults and acts that its case lists. */
+    readonly troubles: readonly string[];
+  };
 
 export const planOf = (workload: Workload): Plan => workload as Plan; // `drawPlan` made it
 
 const NODES = [3, 3, 3, 3, 3, 3, 4, 5] as const;
-/** The operator is one more. */
-const CLIENTS = 3;
 const WORKLOADS_OF_SEED = [2, 2, 2, 3, 3, 4] as const;
 
-function drawActs(random: Random, trouble: TroublePart, nodes: number, chaosMicros: Micros, rounds: number): Operation[] {
+function drawActs(random: Random, trouble: TroublePart, { nodes, clients, rounds }: Sizes, chaosMicros: Micros): Operation[] {
   const certain = random.int(rounds);
   return Array.from({ length: rounds }, (_, before) => {
     const own = random.fork(`round ${before + 1}`);
     const act = before === certain || own.chance(1, 3) ? trouble.draw?.(own, nodes, chaosMicros) : undefined;
-    const slot = { op: `${trouble.name}-${before + 1}`, client: CLIENTS + 1, atMicros: before * chaosMicros + own.int(chaosMicros) };
+    const slot = { op: `${trouble.name}-${before + 1}`, client: clients + 1, atMicros: before * chaosMicros + own.int(chaosMicros) };
     return act === undefined ? [] : [{ ...slot, kind: trouble.name, ...act }];
   }).flat();
 }
@@ -38,7 +39,7 @@ export function drawPlan(random: Random, chaosMicros: Micros, rounds = 1): Plan 
   const nodes = random.fork('nodes').pick(NODES);
   const isShipped = random.fork('shipped').chance(1, 3);
   const strictness = drawStrictness(random.fork('strictness'), isShipped);
-  const sizes = { nodes, clients: CLIENTS, rounds, workMicros: rounds * chaosMicros, strictness };
+  const sizes = { nodes, ...drawCrowd(random.fork('crowd'), rounds), rounds, workMicros: rounds * chaosMicros, strictness };
   // Each part has a stream of its own, so that a new one leaves the others as they are.
   const rankOf = ({ name }: WorkloadPart): number => random.fork(`rank of ${name}`).int(2 ** 30);
   const workloads = WORKLOADS.toSorted((a, b) => rankOf(a) - rankOf(b)).slice(0, random.fork('workloads').pick(WORKLOADS_OF_SEED));
@@ -46,11 +47,13 @@ export function drawPlan(random: Random, chaosMicros: Micros, rounds = 1): Plan 
   const work = workloads.flatMap((part) =>
     part.draw(random.fork(part.name), sizes).map((one) => ('op' in one ? { ...one, op: `${part.name}-${one['op'] as string}` } : one)),
   );
-  const acts = troubles.flatMap((part) => drawActs(random.fork(part.name), part, nodes, chaosMicros, rounds));
+  const acts = troubles.flatMap((part) => drawActs(random.fork(part.name), part, sizes, chaosMicros));
   return {
     nodes,
-    clients: CLIENTS + 1,
+    // The operator is one more.
+    clients: sizes.clients + 1,
     isShipped,
+    ...(!isShipped && drawOwnSettings(random.fork('own settings'), nodes)),
     strictness,
     troubles: troubles.map(({ name }) => name),
     applications: APPLICATIONS,

@@ -1,9 +1,11 @@
 /** The settings of a seed: those of an unconfigured `kelpie-node`, or shorter ones that the seed varies. */
+import type { NodeId, Random } from '../../src/core/ports.js';
 import type { KnobRange } from '../../src/core/scenario.js';
 import { agentOptions } from '../../src/kelpie/agents/agent-options.js';
 import { DEFAULT_CONFIG, PLACEMENT_STRATEGIES } from '../../src/kelpie/settings/config.js';
 import { REAL_CAPACITIES } from '../../src/kelpie/settings/capacities.js';
 import { CLUSTER } from '../shared/builders/cluster-scenario.js';
+import { numbered } from '../shared/workloads/draw-operations.js';
 
 type Ranges = Readonly<Record<string, KnobRange>>;
 
@@ -36,3 +38,39 @@ export const ALL_KNOBS: Ranges = Object.fromEntries(
     return [name, { ...short, min: Math.min(short.min, shipped.min), max: Math.max(short.max, shipped.max) }];
   }),
 );
+
+/** Those in which nodes may differ, as during a change of the configuration. */
+const OWN = [
+  'leaseMicros',
+  'leaseRenewMicros',
+  'idleMicros',
+  'forwardMicros',
+  'storeMicros',
+  'drainMicros',
+  'nodeListMicros',
+  'suspectMicros',
+  'heartbeatMicros',
+  'migrationStepMicros',
+] as const;
+
+export type OwnSettings = {
+  /** By node and setting: where its value lies between the lowest one and that of the case, in percent. Bounds of time assume the latter. */
+  readonly ownSettings?: Readonly<Record<NodeId, Readonly<Record<string, number>>>>;
+};
+
+export function drawOwnSettings(random: Random, nodes: number): OwnSettings {
+  if (random.chance(1, 3)) return {};
+  const drawNode = (own: Random): Record<string, number> =>
+    Object.fromEntries(OWN.filter(() => own.chance(1, 2)).map((name) => [name, own.pick([0, 0, own.int(100)])]));
+  return { ownSettings: Object.fromEntries(numbered('n', nodes).map((node) => [node, drawNode(random.fork(node))])) };
+}
+
+/** The settings in which this node differs from the case. */
+export function settingsOf(node: NodeId, { ownSettings }: OwnSettings, knobs: Readonly<Record<string, number>>): Record<string, number> {
+  const valueOf = (name: string, percent: number): number => {
+    const highest = knobs[name] ?? 0;
+    const lowest = Math.min(SHORT_KNOBS[name]?.min ?? highest, highest);
+    return lowest + Math.floor(((highest - lowest) * percent) / 100);
+  };
+  return Object.fromEntries(Object.entries(ownSettings?.[node] ?? {}).map(([name, percent]) => [name, valueOf(name, percent)]));
+}

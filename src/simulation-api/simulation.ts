@@ -145,7 +145,7 @@ export function simulationOf({ owner, name, options, program, driver }: Definiti
 
   const workloadNow = (operations: readonly Operation[] = []): SimulationWorkload => ({
     nodes: discovery.hosts.length,
-    clients: driver?.clients ?? 1,
+    clients: operations.reduce((most, { client }) => Math.max(most, client), driver?.clients ?? 1),
     operations,
     hosts: discovery.hosts,
     values: {},

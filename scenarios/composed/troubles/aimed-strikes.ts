@@ -1,21 +1,29 @@
 /**
- * Ends or pauses a node right after an event. The seed picks types of events, and each has the same chance however rare it is. So the moments
+ * Ends or pauses a node right after an event, and may leave it dead. The seed picks types of events, and each has the same chance however rare it is. So the moments
  * of a migration, a failover or a start are hit as often as those of a call, which faults at random times never manage.
  */
 import type { Micros, NodeId } from '../../../src/core/ports.js';
 import { SECOND } from '../../../src/core/time.js';
 import type { KelpieEvent } from '../../../src/kelpie/events/kelpie-events.js';
 import type { Operator, TroublePart } from '../parts.js';
-import { DOWN_MICROS } from './operators.js';
+import { DOWN_MICROS, NODES_MIN } from './operators.js';
 
 /** A round has about fifty types of events. */
 const TYPES_ONE_IN = 16;
 const STRIKES_MAX = 3;
-const VERBS = { crash: 'kills', stop: 'stops', pause: 'pauses' } as const;
+const VERBS = { crash: 'kills', stop: 'stops', pause: 'pauses', lose: 'loses' } as const;
 
 type Strikes = { readonly how: keyof typeof VERBS; readonly downMicros: Micros; readonly watchMicros: Micros };
 
-async function strike({ cluster, clock }: Operator, node: NodeId, { how, downMicros }: Strikes): Promise<void> {
+async function strike(operator: Operator, node: NodeId, act: Strikes): Promise<void> {
+  const { cluster, clock } = operator;
+  const { how, downMicros } = act;
+  if (how === 'lose') {
+    const others = cluster.roster.nodes.filter((other) => other !== node);
+    if (others.length < NODES_MIN) return strike(operator, node, { ...act, how: 'crash' });
+    cluster.roster = { ...cluster.roster, nodes: others };
+    return cluster.retire(node);
+  }
   if (how === 'pause') cluster.host(node).pause();
   else await cluster.end(node, how);
   await clock.sleep(downMicros);
@@ -27,7 +35,7 @@ export const aimedStrikes: TroublePart<Strikes> = {
   name: 'aimed strikes',
   share: 4,
   draw: (random, _, chaosMicros) => ({
-    how: random.pick(['crash', 'crash', 'stop', 'stop', 'pause'] as const),
+    how: random.pick(['crash', 'crash', 'stop', 'stop', 'pause', 'lose'] as const),
     downMicros: random.chance(2, 3) ? random.int(SECOND) : random.pick(DOWN_MICROS),
     watchMicros: chaosMicros,
   }),

@@ -24,6 +24,13 @@ export const failingCommits = inEveryRound('failing commits', {
 
 export const partitions = inEveryRound('partitions', { 'network/partition': 1, 'network/isolate': 1, 'cluster/lease-expiry-in-pause': 1 });
 
+export const stragglers: TroublePart = {
+  name: 'stragglers',
+  share: 3,
+  mainFaults: { 'network/stragglers': 1 },
+  watch: () => seen('fault', ({ fault }) => fault === 'network/late-message' || fault === 'database/late-commit'),
+};
+
 /** Each ends with the current version on all nodes. Older code refuses a newer state, and the only newer node might be lost. */
 export const rollouts: TroublePart = {
   name: 'rollouts',

@@ -1,7 +1,8 @@
 /** Every trouble. A new one meets all workloads, and gets a coverage goal with each. */
 import type { TroublePart } from '../parts.js';
 import { aimedStrikes } from './aimed-strikes.js';
-import { failingCommits, partitions, randomFaults, rollouts } from './generated.js';
+import { failedStarts } from './failed-starts.js';
+import { failingCommits, partitions, randomFaults, rollouts, stragglers } from './generated.js';
 import { malformedMessages } from './malformed-messages.js';
 import { lostNodes, outages, replacements, restarts } from './operators.js';
 import { damagedRecords, fullStore } from './store.js';
@@ -10,12 +11,14 @@ export const TROUBLES: readonly TroublePart[] = [
   randomFaults,
   failingCommits,
   partitions,
+  stragglers,
   rollouts,
   lostNodes,
   outages,
   restarts,
   replacements,
   aimedStrikes,
+  failedStarts,
   fullStore,
   damagedRecords,
   malformedMessages,

@@ -9,7 +9,7 @@ export const DOWN_MICROS: readonly Micros[] = [0, SECOND / 2, 3 * SECOND, 8 * SE
 /** How long an operator waits for a node to join. Faults may keep it out for longer. */
 const JOIN_MICROS: Micros = 10 * SECOND;
 /** Faults need two nodes to part. */
-const NODES_MIN = 2;
+export const NODES_MIN = 2;
 
 type Some = { readonly place: number; readonly count: number };
 

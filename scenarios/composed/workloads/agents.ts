@@ -39,7 +39,10 @@ const clientOf = ({ client, platform, history }: User): AgentClient =>
 export const agents: WorkloadPart<AgentOperation> = {
   name: 'agents',
   kinds: ['agent'],
-  draw: (random, sizes) => drawInRounds(random, sizes, 5, (own, slot) => drawAgentOperation(own, slot, PERMANENT, TEMPORARY)),
+  draw: (random, sizes) =>
+    drawInRounds(random, sizes, 5, (own, slot) =>
+      drawAgentOperation(own, slot, PERMANENT.slice(0, sizes.actorsMax), TEMPORARY.slice(0, sizes.actorsMax)),
+    ),
   async setUp(user) {
     await Promise.all(PERMANENT.map((agent) => clientOf(user).createUntilDone(agent)));
   },

@@ -10,7 +10,8 @@ const ALARMS = numbered('a', 3);
 export const alarms: WorkloadPart<AlarmOperation> = {
   name: 'alarms',
   kinds: ['alarm'],
-  draw: (random, sizes) => drawInRounds(random, sizes, 6, (own, slot) => drawAlarmOperation(own, slot, ALARMS, sizes.nodes)),
+  draw: (random, sizes) =>
+    drawInRounds(random, sizes, 6, (own, slot) => drawAlarmOperation(own, slot, ALARMS.slice(0, sizes.actorsMax), sizes.nodes)),
   perform: (user, operations) => performOnSchedule(user.platform, operations, (operation) => new AlarmClient(user).perform(operation)),
   async finish(user) {
     await Promise.all(ALARMS.map((name) => new AlarmClient(user).waitUntilSilent(name)));

@@ -3,13 +3,14 @@ import type { Operation } from '../../../src/core/run.js';
 import { drawBurstMoments, drawOperations, type OperationSlot } from '../../shared/workloads/draw-operations.js';
 import type { Sizes } from '../parts.js';
 
-/** About `perRound` operations in each round, in bursts. */
+/** About `usual` operations in each round, in bursts, or as many more as the crowd says. */
 export function drawInRounds<Op extends Operation>(
   random: Random,
-  { clients, rounds, workMicros }: Sizes,
-  perRound: number,
+  { clients, rounds, workMicros, work }: Sizes,
+  usual: number,
   draw: (random: Random, slot: OperationSlot) => Op,
 ): readonly Op[] {
+  const perRound = work * usual;
   const chaosMicros = workMicros / rounds;
   const moments = Array.from({ length: rounds }, (_, before) => {
     const own = random.fork(`round ${before + 1}`);

@@ -5,7 +5,7 @@ import { performOnSchedule } from '../../shared/builders/kelpie-system.js';
 import { numbered, type OperationSlot, pickHot } from '../../shared/workloads/draw-operations.js';
 import { drawNoteOrRead, NotebookClient, type NotebookOperation } from '../../shared/workloads/notebook-client.js';
 import { TIMED_CALLS_MAX } from '../../shared/programs/bulk-operations.js';
-import type { User, WorkloadPart } from '../parts.js';
+import type { Sizes, User, WorkloadPart } from '../parts.js';
 import { drawInRounds } from './moments.js';
 
 type Note = { readonly kind: 'note'; readonly what: NotebookOperation['kind'] };
@@ -16,8 +16,8 @@ const IDS = numbered('b', 3);
 const BOOKS = [...IDS.map((id) => `notebook:${id}`), 'diary:d1'];
 const CROWDS = [4, 4, 4, 4, 4, 4, 4, 12, 12, 12, 12, 12, 40, 40, 40, 260] as const;
 
-function drawNote(random: Random, slot: OperationSlot, nodes: number): NotebookOperation {
-  const book = pickHot(random, BOOKS);
+function drawNote(random: Random, slot: OperationSlot, { nodes, actorsMax }: Sizes): NotebookOperation {
+  const book = pickHot(random, BOOKS.slice(0, actorsMax));
   const micros = random.pick([SECOND / 10, SECOND, 6 * SECOND]);
   return random.pick<NotebookOperation>([
     drawNoteOrRead(random, slot, book, 3),
@@ -46,7 +46,7 @@ export const notebooks: WorkloadPart<NoteOperation> = {
     const own = random.fork('crowd');
     const slot = { op: 'crowd', client: 1, atMicros: own.int(sizes.workMicros), deadlineMicros: 10 * SECOND };
     const crowd: NotebookOperation = { ...slot, kind: 'round', books: numbered('notebook:c', own.pick(CROWDS)) };
-    return [...drawInRounds(random, sizes, 8, (one, at) => drawNote(one, at, sizes.nodes)), crowd].map(asNote);
+    return [...drawInRounds(random, sizes, 8, (one, at) => drawNote(one, at, sizes)), crowd].map(asNote);
   },
   perform: (user, operations) =>
     performOnSchedule(

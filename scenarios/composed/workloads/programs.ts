@@ -6,18 +6,21 @@ import { ProgramClient } from '../../shared/programs/program-client.js';
 import { optionsForBulk } from '../../shared/programs/bulk-operations.js';
 import type { User, WorkloadPart } from '../parts.js';
 
+/** Its clients do not wait for responses, so their calls overlap sooner than others. */
+const WORK_MAX = 4;
+
 const clientOf = (user: User): ProgramClient => new ProgramClient(user, user.stage.hosts);
 
 export const programs: WorkloadPart<ProgramOperation> = {
   name: 'generated actors',
   kinds: PROGRAM_KINDS,
   optionsFor: (operations) => optionsForBulk({ operations }),
-  draw: (random, { nodes, clients, rounds, workMicros, strictness }) =>
+  draw: (random, { nodes, clients, rounds, workMicros, strictness, work }) =>
     drawProgramOperations(random, {
       nodes,
       clients: Array.from({ length: clients }, (_, before) => before + 1),
       chaosMicros: workMicros,
-      operations: 12 * rounds,
+      operations: 12 * rounds * Math.min(work, WORK_MAX),
       features: { limits: 'never' },
       strictness,
     }),

@@ -13,7 +13,7 @@ export const sandboxes: WorkloadPart<BoxOperation> = {
   kinds: ['append', 'teleport'],
   draw: (random, sizes) =>
     drawInRounds(random, sizes, 4, (own, slot): BoxOperation => {
-      const box = own.pick(BOXES);
+      const box = own.pick(BOXES.slice(0, sizes.actorsMax));
       return own.chance(1, 4)
         ? { ...slot, box, kind: 'teleport', to: own.pick(numbered('n', sizes.nodes)) }
         : { ...slot, box, kind: 'append', wasm: own.chance(1, 4) };

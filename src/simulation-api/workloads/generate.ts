@@ -21,10 +21,12 @@ export interface Sizes {
   readonly durationMicros: Micros;
 }
 
+/** @param key of all operations, if they share one. */
 export function generate(
   random: Random,
   kinds: readonly string[],
   { clients, operations, durationMicros }: Sizes,
+  key?: number,
 ): readonly PlannedOperation[] {
   const count = random.between(Math.ceil(operations / 2), operations);
   const spread = random.pick(SPREADS_MICROS);
@@ -37,6 +39,7 @@ export function generate(
         atMicros: burstMicros + random.int(spread + 1),
         node: random.int(NUMBERS),
         ...choiceOf(random, random.pick(kinds)),
+        ...(key !== undefined && { key }),
       });
     }
   }

@@ -118,9 +118,9 @@ export type CallableSystem<Name extends GuaranteeName> = { readonly nodes: reado
 /** Unlike in a simulation, `faults` is `swarm` by default, and `timeoutMs` leaves time for all waits of the workload. */
 export interface WorkloadOptions<Name extends GuaranteeName = GuaranteeName> extends SimulationOptions {
   readonly guarantee: Name;
-  /** Concurrent clients; 3 by default. */
+  /** Concurrent clients. By default 3, and 6 in a crowded seed. */
   readonly clients?: number;
-  /** A seed generates from half as many operations up to this number; 40 by default. */
+  /** A seed generates from half as many operations up to this number. By default 40, and 120 in a crowded seed. */
   readonly operations?: number;
   /** The time over which operations and faults are spread. By default the seed chooses from 2 to 16 s. */
   readonly durationMs?: number;

@@ -63,6 +63,8 @@ const COMMON_OPTIONS = {
   ...SIMULATION_OPTIONS,
 } as const;
 
+/** The sizes of a crowded seed, unless the options name them. */
+const CROWD = { clients: 6, operations: 120 } as const;
 const CLIENTS_MAX = 100;
 const OPERATIONS_MAX = 10_000;
 /** After healing come two rounds of final reads and the operations between them. */
@@ -126,7 +128,8 @@ export function workload<Name extends GuaranteeName>(
   const withinMs = (options.withinMs ?? 60_000) + (guarantee.expiryMs?.(options) ?? 0);
   const { clients = 3, operations = 40, durationMs, operationTimeoutMs = 5_000, settleMs = 2_000, faults = 'swarm' } = options;
   const settings: Settings = { ...options, operationTimeoutMs, withinMs, settleMs };
-  const timeoutMs = options.timeoutMs ?? timeoutOf(settings, operations);
+  const crowd = { clients: options.clients ?? CROWD.clients, operations: options.operations ?? CROWD.operations };
+  const timeoutMs = options.timeoutMs ?? timeoutOf(settings, crowd.operations);
   const absent = { lateJoins: isOn(options.lateJoins), restarts: isOn(options.restarts) };
   const hasProbe = options.asGoodAsBefore === true;
   const made = simulationOf({
@@ -136,8 +139,8 @@ export function workload<Name extends GuaranteeName>(
     program: setUp,
     driver: {
       clients,
-      clientHosts: clientNames(clients, hasProbe),
-      ...planOf({ kinds: guarantee.kinds, clients, operations, durationMs, idleMs: options.idleMs ?? 0, ...absent }),
+      clientHosts: clientNames(crowd.clients, hasProbe),
+      ...planOf({ kinds: guarantee.kinds, clients, operations, crowd, durationMs, idleMs: options.idleMs ?? 0, ...absent }),
       run(running, given) {
         const offered = operationsOf(owner, guarantee, given, running, callExport);
         return new WorkloadRun(running, guarantee, offered, rolesOf(owner, settings, offered.system.nodes, running), settings).run();

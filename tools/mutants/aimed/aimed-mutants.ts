@@ -10,6 +10,8 @@ export interface Edit {
   /** It occurs once in the file. */
   readonly original: string;
   readonly replacement: string;
+  /** Other places in the same file. */
+  readonly further?: readonly Pick<Edit, 'original' | 'replacement'>[];
 }
 
 export interface AimedMutant extends Edit {

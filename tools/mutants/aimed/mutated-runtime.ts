@@ -7,13 +7,25 @@ import { build } from 'esbuild';
 import { packageRoot } from '../../../runner/spec-checking/model-checkers/package-root.js';
 import type { Edit } from './aimed-mutants.js';
 
+const pathOf = ({ file }: Edit): string => join(packageRoot(), 'src/kelpie', file);
+
+/** Throws if the edit no longer fits the runtime. */
+export function editedSource(edit: Edit): string {
+  return [edit, ...(edit.further ?? [])].reduce(
+    (source, { original, replacement }) => {
+      if (source.split(original).length !== 2)
+        throw new Error(`'${original}' of the mutant '${edit.defect}' must occur once in ${edit.file}`);
+      return source.replace(original, () => replacement);
+    },
+    readFileSync(pathOf(edit), 'utf8'),
+  );
+}
+
 /** Resolves to the exports of `entry`, a module in this directory. */
-export async function mutated({ defect, file, original, replacement }: Edit, entry: string): Promise<unknown> {
+export async function mutated(edit: Edit, entry: string): Promise<unknown> {
   const root = packageRoot();
-  const path = join(root, 'src/kelpie', file);
-  const source = readFileSync(path, 'utf8');
-  if (source.split(original).length !== 2) throw new Error(`the original of the mutant '${defect}' must occur once in ${file}`);
-  const contents = source.replace(original, () => replacement);
+  const path = pathOf(edit);
+  const contents = editedSource(edit);
   const outfile = join(root, '.kelpie-dst', `aimed-${randomUUID()}.js`);
   await build({
     entryPoints: [join(root, 'tools/mutants/aimed', entry)],
