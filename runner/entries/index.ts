@@ -152,6 +152,7 @@ export type {
   CallsOptions,
   Handles,
 } from '../../src/simulation-api/calls/calls.js';
+export type { AnyArbitrary } from '../../src/simulation-api/values.js';
 export type { Rollout, RolloutKind } from '../../src/core/rollout.js';
 export type { HostHandle, HostOptions, Hosts, RestartPolicy } from '../../src/core/hosts.js';
 export type {

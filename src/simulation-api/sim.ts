@@ -1,6 +1,6 @@
 /** The contract of a simulation: what a user's function is handed. */
 import type { HostEffects } from '../core/effect-limits.js';
-import type { Arbitrary } from 'fast-check';
+import type { AnyArbitrary } from './values.js';
 import type { HistoryModelName } from '../checkers/histories/history-models.js';
 import type { ConsistencyModel } from '../checkers/transactions/transaction.js';
 import type { LoggedSpec, SpecOptions } from '../core/mapping.js';
@@ -131,7 +131,7 @@ export interface Sim {
   /** Lets the seed write the test: it generates calls on the methods that you list. Inside the function of a host, that host makes the calls. */
   calls(): GeneratedCalls;
   /** One value of a fast-check arbitrary, which shrinks together with the faults. For a sequence of calls, use `calls`. */
-  draw<T>(arbitrary: Arbitrary<T>): T;
+  draw<T>(arbitrary: AnyArbitrary<T>): T;
 
   /** Fails the simulation unless the condition holds. */
   assert(condition: unknown, message: string): void;

@@ -1,5 +1,5 @@
 /** Values of fast-check arbitraries, drawn from the seed of a run and shrunk by its case. */
-import { type Arbitrary, sample, stringify } from 'fast-check';
+import { Arbitrary, type Random as Generator, sample, type Stream, stream, stringify, type Value } from 'fast-check';
 import type { Random } from '../core/ports.js';
 
 export const VALUE_SEEDS = 2 ** 31;
@@ -19,11 +19,40 @@ export interface DrawnValue<T> {
   readonly text: string;
 }
 
-/** The one value at this path, or none. */
-export const valuesAt = <T>(arbitrary: Arbitrary<T>, seed: number, path: ValuePath): readonly T[] =>
-  sample(arbitrary, { seed, path, numRuns: 1 });
+/** An arbitrary of fast-check, of whichever version the project has installed. */
+export interface AnyArbitrary<T> {
+  generate(random: never, biasFactor: number | undefined): { readonly value: T };
+  canShrinkWithoutContext(value: unknown): boolean;
+  shrink(value: T, context: unknown): Iterable<{ readonly value: T }>;
+}
 
-export function drawValue<T>(arbitrary: Arbitrary<T>, random: Random, path: ValuePath): DrawnValue<T> {
+/** Makes one usable by this package's copy of fast-check. Since version 5, `shrink` returns a plain iterator. */
+class OwnArbitrary<T> extends Arbitrary<T> {
+  readonly #given: AnyArbitrary<T>;
+
+  constructor(given: AnyArbitrary<T>) {
+    super();
+    this.#given = given;
+  }
+
+  generate(random: Generator, biasFactor: number | undefined): Value<T> {
+    return this.#given.generate(random as never, biasFactor) as Value<T>;
+  }
+
+  canShrinkWithoutContext(value: unknown): value is T {
+    return this.#given.canShrinkWithoutContext(value);
+  }
+
+  shrink(value: T, context: unknown): Stream<Value<T>> {
+    return stream(this.#given.shrink(value, context) as IterableIterator<Value<T>>);
+  }
+}
+
+/** The one value at this path, or none. */
+export const valuesAt = <T>(arbitrary: AnyArbitrary<T>, seed: number, path: ValuePath): readonly T[] =>
+  sample(new OwnArbitrary(arbitrary), { seed, path, numRuns: 1 });
+
+export function drawValue<T>(arbitrary: AnyArbitrary<T>, random: Random, path: ValuePath): DrawnValue<T> {
   const values = valuesAt(arbitrary, random.int(VALUE_SEEDS), path);
   if (values.length === 0) throw new NoSuchValue(`there is no value at path ${path}`);
   const [value] = values as [T];

@@ -150,6 +150,8 @@ async function saveMinimised(stem: string, saved: SavedCase, workers: number, op
       return smallest;
     }
     if (scenario.preparedAnswers?.() !== undefined) await saveRecorded(smallest, saved, await pool.record(run));
+    // Without its calls, the case would mean others once the table has changed.
+    else if (verdict.calls !== undefined) await writeCaseFile(smallest, { ...saved, case: { ...run, calls: verdict.calls } });
     const bounds = { runs: SHRINK_RUNS };
     const shrunk = await shrink(run, verdict, { pool, scenario, faults: catalogue.faults, bounds, signal });
     const reproduce = replayCommandOf(path, options.moduleOf?.(run.scenario));

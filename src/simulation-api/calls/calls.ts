@@ -1,5 +1,5 @@
 /** The contract of generated calls: the user lists the methods of an API, and the seed writes the test. */
-import type { Arbitrary } from 'fast-check';
+import type { AnyArbitrary } from '../values.js';
 
 /** An argument that only the run can make: `calls.id`, `calls.signal`, or one of some `calls.handles()`. */
 export interface CallArgument<T> {
@@ -19,7 +19,7 @@ export interface Handles<T> extends CallArgument<T> {
 /** A function without arguments, or a list of generated arguments that ends with the function that takes them. */
 export type CallMethod<Args extends unknown[]> =
   | (() => unknown)
-  | readonly [...{ [Nth in keyof Args]: Arbitrary<Args[Nth]> | CallArgument<Args[Nth]> }, (...args: Args) => unknown];
+  | readonly [...{ [Nth in keyof Args]: AnyArbitrary<Args[Nth]> | CallArgument<Args[Nth]> }, (...args: Args) => unknown];
 
 /** Options of `calls.callback`. */
 export interface CallbackOptions<Args extends unknown[], Result> {

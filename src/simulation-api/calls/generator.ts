@@ -1,9 +1,8 @@
 /** Makes the calls of one `sim.calls()` as its plan says, and waits for them. */
-import type { Arbitrary } from 'fast-check';
 import type { CallMoment } from '../../core/call-events.js';
 import type { CallGap, PlannedArgument, PlannedCall } from '../../core/call-plan.js';
 import { rejectInput } from '../../core/options.js';
-import { valuesAt } from '../values.js';
+import { type AnyArbitrary, valuesAt } from '../values.js';
 import type { CallsOptions } from './calls.js';
 import { HeldItems } from './handles.js';
 import { attempt, isThenable, type Judge, withoutStack } from './judge.js';
@@ -125,7 +124,7 @@ export class CallGenerator {
       case 'id':
         return { value: ++this.#parts.counters.ids };
       case 'value':
-        return valuesAt(source as Arbitrary<unknown>, planned.seed, planned.path).map((value) => ({ value }))[0];
+        return valuesAt(source as AnyArbitrary<unknown>, planned.seed, planned.path).map((value) => ({ value }))[0];
       case 'handle':
         return this.#handle((source as HeldItems<unknown>).take(planned.nth));
       case 'signal':

@@ -1,11 +1,11 @@
 /** Reads the table of methods that a user has written, and rejects a wrong one. */
-import type { Arbitrary } from 'fast-check';
+import type { AnyArbitrary } from '../values.js';
 import type { Callable } from '../../core/ambient.js';
 import type { PlannedArgument, PlannedCall } from '../../core/call-plan.js';
 import { checkOptions, type OptionNames, rejectInput, suggestion } from '../../core/options.js';
 import type { CallArgument, CallsOptions } from './calls.js';
 
-export type Source = Arbitrary<unknown> | CallArgument<unknown>;
+export type Source = AnyArbitrary<unknown> | CallArgument<unknown>;
 
 export interface Method {
   readonly sources: readonly Source[];
@@ -20,7 +20,7 @@ const OWN_KINDS: readonly unknown[] = ['id', 'signal', 'handle'] satisfies CallA
 
 /** A user's arbitraries may come from another copy of fast-check. */
 function kindOf(name: string, source: unknown, nth: number): PlannedArgument['kind'] {
-  const { generate, kind } = Object(source) as Partial<Arbitrary<unknown> & CallArgument<unknown>>;
+  const { generate, kind } = Object(source) as Partial<AnyArbitrary<unknown> & CallArgument<unknown>>;
   if (typeof generate === 'function') return 'value';
   if (kind !== undefined && OWN_KINDS.includes(kind)) return kind;
   return rejectInput(
