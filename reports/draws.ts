@@ -6,12 +6,12 @@ import { counted } from './text.js';
 
 const DRAWS_MAX = 10;
 
-/** One sentence for each value that the story lacks, such as `app draws ["grow"]  (a.test.js:7)`. Of too many, the latest. */
+/** One sentence for each value that the story lacks, such as `draws ["grow"]  (a.test.js:7)`. Of too many, the latest. */
 export function drawSentences(story: Story | undefined, trace: readonly TraceEvent[]): readonly string[] {
   const told = new Set(story?.lines.map(({ index }) => index));
   const draws = trace.filter(({ body, index }) => body.type === 'drawn' && !told.has(index));
   const sentences = draws
     .slice(-DRAWS_MAX)
-    .map((event) => `${event.node} ${plainWords(event)}${event.source === undefined ? '' : `  (${event.source})`}`);
+    .map((event) => `${plainWords(event)}${event.source === undefined ? '' : `  (${event.source})`}`);
   return draws.length <= DRAWS_MAX ? sentences : [`${counted(draws.length - DRAWS_MAX, 'earlier value')}, and then:`, ...sentences];
 }

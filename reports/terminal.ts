@@ -99,10 +99,15 @@ function openingLines(run: Case, paint: ChalkInstance, origin?: Origin, none = [
   const version = origin === undefined ? '' : `  ${paint.dim(`(${originText(origin)})`)}`;
   return [
     `${paint.bold(`seed ${run.seed}`)}  scenario ${run.scenario}${isListed ? '' : `  profile ${run.profile}`}${run.bug === undefined ? '' : `  bug ${run.bug}`}${version}`,
-    label(
-      'world',
-      `${counted(workload.nodes, 'server')}, ${counted(workload.clients, 'client')}, ${counted(workload.operations.length, 'operation')}`,
-    ),
+    // A simulation starts its own hosts, so its case does not know them.
+    ...(isOfSimulation(run)
+      ? []
+      : [
+          label(
+            'world',
+            `${counted(workload.nodes, 'server')}, ${counted(workload.clients, 'client')}, ${counted(workload.operations.length, 'operation')}`,
+          ),
+        ]),
     label('chaos', `${duration(run.chaosMicros)} of simulated time, in steps of ${duration(run.quantumMicros)}`),
     ...(run.rounds ? [label('rounds', `${run.rounds}, each with such a chaos phase, healing and verification`)] : []),
     ...(run.quietMicros ? [label('quiet', `at least ${duration(run.quietMicros)} after healing`)] : []),

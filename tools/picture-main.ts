@@ -23,6 +23,7 @@ const root = packageRoot();
 async function takePicture(page: Page, path: string, isPass: boolean): Promise<void> {
   await page.locator('.row').first().waitFor();
   if (isPass) await page.getByRole('button', { name: 'Around the faults' }).click();
+  else await page.locator('.row.strike .what, .row.witness .what').first().click();
   const below = isPass ? await page.locator('.pass .columns').boundingBox() : undefined;
   await page.screenshot({ path, fullPage: true, clip: { x: 0, y: 0, width: VIEWPORT.width, height: below?.y ?? VIEWPORT.height } });
 }

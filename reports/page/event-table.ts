@@ -48,9 +48,9 @@ export class EventTable {
   #effects: ReadonlyMap<number, readonly number[]> | undefined;
 
   /** @param lines what `encodeEvents` has returned. */
-  constructor([columns = '', ...fields]: readonly string[]) {
-    this.#columns = JSON.parse(columns) as Columns;
-    this.#fields = fields;
+  constructor(lines: readonly string[]) {
+    this.#columns = JSON.parse(lines[0] ?? '') as Columns;
+    this.#fields = lines.slice(1);
     this.length = this.#columns.at.length;
     this.hosts = this.#columns.hosts;
     this.#at = new Float64Array(this.length);

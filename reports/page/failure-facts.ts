@@ -74,9 +74,9 @@ export function factsOf(failure: Failure): PageFacts {
       .map(({ index, isEffect }) => ({ index, isEffect })),
     ...expectationOf(run),
     where: whereOf(violation, failureMicros),
-    ...(run.verdict !== 'pass' && { failureMicros }),
+    ...(run.verdict !== 'pass' && run.verdict !== 'nondeterminism' && { failureMicros }),
     endMicros: Math.max(run.simMicros, trace.at(-1)?.at ?? 0),
-    pending: run.pending.map(printable),
+    pending: isCutShort(run) ? [] : run.pending.map(printable),
     witnesses: violation?.witnesses ?? [],
     isShown,
     ...(turningPoint === undefined ? {} : { turningPoint }),
@@ -106,11 +106,12 @@ export function factsOf(failure: Failure): PageFacts {
   };
 }
 
-function aboutOf({ run: { scenario, seed, case: run }, caseKind }: Failure): readonly string[] {
+function aboutOf({ run: { scenario, seed, verdict, case: run }, caseKind }: Failure): readonly string[] {
   const ofCase = { seed: `seed ${seed}`, shrunk: `the shrunk case of seed ${seed}`, saved: `a saved case of seed ${seed}` };
   return [
     `scenario ${scenario}`,
     ofCase[caseKind],
+    ...(verdict === 'nondeterminism' ? ['one of two runs that differ'] : []),
     ...(run.bug === undefined ? [] : [`with the known bug ${run.bug}`]),
     ...(run.disabled === undefined ? [] : [`without ${run.disabled.join(', ')}`]),
   ];
@@ -153,15 +154,25 @@ function failingHosts({ violations: [violation], pending: [first = ''], verdict 
   );
 }
 
+/** Work is then pending only because the run has ended early. */
+const isCutShort = ({ verdict }: Run): boolean => verdict === 'crash' || verdict === 'hang' || verdict === 'nondeterminism';
+
 /** What should have been, and what was. */
-function expectationOf({ violations: [violation], pending, reason = '' }: Run): Pick<PageFacts, 'expected' | 'seen'> {
+function expectationOf(run: Run): Pick<PageFacts, 'expected' | 'seen'> {
+  const {
+    violations: [violation],
+    pending,
+    reason = '',
+  } = run;
   // The headline of a failed assertion is what was seen.
   if (violation?.invariant === 'assert') return {};
   if (violation !== undefined)
     return { expected: printableLines(violation.expected), seen: printableLines(violation.assertion?.summary ?? seenText(violation)) };
   // The reason says how long the run has waited, and then what for.
   const [waited = ''] = reason.split(': ');
-  return pending.length === 0 ? {} : { expected: 'everything settles once the faults have ended', seen: printable(waited) };
+  return pending.length === 0 || isCutShort(run)
+    ? {}
+    : { expected: 'everything settles once the faults have ended', seen: printable(waited) };
 }
 
 function headlineOf({ violations: [violation], pending, verdict, assertion }: Run, { headline }: Explanation): string {
@@ -172,6 +183,7 @@ function headlineOf({ violations: [violation], pending, verdict, assertion }: Ru
   // These begin with the user's own text, or with the name of a host.
   if (violation?.invariant === 'assert' || (violation === undefined && verdict === 'crash'))
     return printable(assertion?.summary ?? headline);
+  if (verdict === 'nondeterminism') return sentence(headline);
   // The label before the headline says already that something is violated.
   return sentence(violation === undefined ? (pending[0] ?? headline) : headline.replace(/^Violated: /, ''));
 }
@@ -252,7 +264,7 @@ function settingsOf({ run: { case: run, traceHash }, trace, origin }: Failure): 
     { name: 'Seed', value: String(run.seed) },
     ...(run.bug === undefined ? [] : [{ name: 'Known bug', value: run.bug }]),
     ...(hosts.length === 0 ? [] : [{ name: 'Hosts', value: hosts.join(', ') }]),
-    ...(operations.length === 0 ? [] : [{ name: 'Workload', value: counted(operations.length, 'operation') }]),
+    ...(operations.length === 0 ? [] : [{ name: 'Workload', value: counted(operations.length, 'planned operation') }]),
     { name: 'Network', value: describeNetwork(run.network) },
     { name: 'Schedule', value: `${describeStrategy(run.strategy)}; times are multiples of ${duration(run.quantumMicros)}` },
     {

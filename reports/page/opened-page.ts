@@ -24,14 +24,17 @@ export class OpenedPage {
   readonly #texts: string[] = [];
 
   constructor(source: string) {
-    const [facts = '', ...events] = source.split('\n');
-    this.facts = JSON.parse(facts) as PageFacts;
-    this.events = new EventTable(events);
+    const parts = source.split('\n');
+    this.facts = JSON.parse(parts[0] ?? '') as PageFacts;
+    this.events = new EventTable(parts.slice(1));
     const { lines = [], parting } = this.facts.story ?? {};
     this.#lines = new Map([...(parting?.failing ?? []), ...lines].map((line) => [line.index, line]));
     const between = rowsOf([...this.#lines.values()].filter(({ index }) => !Number.isInteger(index)));
-    const all = this.events.all(Array.from({ length: this.events.length }, (_, index) => index));
-    this.entries = [...all, ...between].sort((a, b) => a.index - b.index);
+    const entries: Row[] = [];
+    for (let event = this.events.get(0); event !== undefined; event = this.events.get(event.index + 1)) entries.push(event);
+    // From the last to the first, so that an index is still its place.
+    for (const row of between.toSorted((a, b) => b.index - a.index)) entries.splice(Math.ceil(row.index), 0, row);
+    this.entries = entries;
   }
 
   entry(index: number): Row | undefined {

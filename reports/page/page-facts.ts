@@ -50,7 +50,7 @@ export interface PageFacts {
   readonly seen?: string;
   /** When and where the failure showed. */
   readonly where: string;
-  /** Absent for a pass. */
+  /** Absent for a pass, and for two runs that differ. */
   readonly failureMicros?: Micros;
   readonly endMicros: Micros;
   /** What had not happened at the end, one sentence each. */

@@ -39,9 +39,7 @@ export function cardOf(group: ListedGroup, page: SavedPage | undefined, setting:
     page &&
     `<a href="${escaped(encodeURI(page.address))}">Open ${page.isShrunk ? 'the shrunk case of ' : ''}seed ${text(String(smallest.seed))}</a>`;
   const rows = {
-    Runs: text(
-      `${grouped(count)} of ${groupScenarios(group)}; the smallest has seed ${smallest.seed} and ${counted(smallest.events, 'event')}`,
-    ),
+    Runs: text(`${grouped(count)}, in ${groupScenarios(group)}. The command repeats the shortest.`),
     Seeds: escaped(seedsText(group)),
     Cause: causeLines(group).map(text).join('<br>'),
   };

@@ -24,8 +24,8 @@ const LANE_REACH = 12;
 /** The details have the others. */
 const REST_LINES_MAX = 6;
 const OWNERS = 4;
-/** More lanes are only as wide as their names, so that all fit into the window. */
-const WIDE_LANES_MAX = 5;
+/** More lanes are only as wide as their names, so that the last one keeps enough room for its text. */
+const WIDE_LANES_MAX = 3;
 
 const STRIKES: ReadonlySet<string> = new Set(['kill', 'crash', 'pause', 'stop']);
 
@@ -92,6 +92,8 @@ export class Diagram {
     if (!isShown && pending.length > 0 && before !== undefined && before.index >= last) {
       list.append(element('li', { class: 'missing' }, element('bdi', {}, `At the end of the run, still: ${pending[0]}`)));
     }
+    if (this.#facts.verdict === 'hang' && before?.index === this.#events.length - 1)
+      list.append(element('li', { class: 'missing' }, 'The run hangs after this event.'));
     const hasChances = this.#facts.likelihood.length > 0;
     this.root.style.setProperty('--lanes', String(this.#lanes.length));
     this.root.style.setProperty('--chance', hasChances ? '62px' : '0px');

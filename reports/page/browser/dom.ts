@@ -32,7 +32,9 @@ export function button(attributes: Attributes, act: () => void, ...children: rea
 /** The text that `document.ts` has compressed into the element with this id. */
 export async function unpacked(id: string): Promise<string> {
   const packed = document.getElementById(id)?.textContent ?? '';
-  const bytes = Uint8Array.from(atob(packed), (character) => character.charCodeAt(0));
+  const binary = atob(packed);
+  const bytes = new Uint8Array(binary.length);
+  for (let at = 0; at < bytes.length; at++) bytes[at] = binary.charCodeAt(at);
   const stream = new Blob([bytes]).stream().pipeThrough(new DecompressionStream('gzip'));
   return new Response(stream).text();
 }

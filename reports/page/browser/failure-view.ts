@@ -158,7 +158,7 @@ export class FailureView {
   #firstPick(): number {
     const { facts, events } = this.#page;
     if (facts.wholeRun !== undefined) return facts.wholeRun.faults.find(({ fired }) => fired)?.event ?? 0;
-    return facts.last === -1 ? events.length - 1 : facts.last;
+    return facts.isShown ? facts.last : (facts.story?.lines.at(-1)?.index ?? events.length - 1);
   }
 
   /** What the URL lacks, or what this page does not have, is as in a page that was just opened. */
@@ -266,7 +266,7 @@ function legendOf({ story, spans, subject }: PageFacts): HTMLElement {
   return element(
     'span',
     { class: 'legend' },
-    element('span', { class: 'cause', title: 'A blue time marks an event that led to the selected one' }, 'causes'),
+    element('span', { title: 'A blue time marks an event that led to the selected one' }, element('b', {}, 'blue time:'), ' a cause'),
     ...[...new Set(story?.bars.map(({ kind }) => kind))].map((kind) => key(BAR_NAMES[kind], kind)),
     spans.some(({ kind }) => kind === 'owns') ? key(`owns ${subject ?? 'the subject'}`, 'owner0', 'owner1') : undefined,
     spans.some(({ kind }) => kind === 'waits') ? key('waits for a response', 'waits') : undefined,

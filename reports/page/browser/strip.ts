@@ -40,6 +40,7 @@ export class Strip {
     const x = (micros: number): number => LEFT + ((width - LEFT - RIGHT) * Math.min(micros, this.#endMicros)) / this.#endMicros;
     const { spans, failureMicros } = this.#facts;
     const hosts = this.#hosts();
+    const hidden = this.#allHosts().length - hosts.length;
     const height = this.#firstLineY() + hosts.length * LINE + 12;
     const lines = hosts.flatMap((host, place) => {
       const y = this.#firstLineY() + place * LINE;
@@ -97,6 +98,7 @@ export class Strip {
         failureMicros === undefined
           ? undefined
           : drawing('line', { class: 'failure', x1: x(failureMicros), x2: x(failureMicros), y1: 0, y2: height - 14 }),
+        hidden === 0 ? undefined : drawing('text', { x: 0, y: height - 2 }, `and ${hidden} more`),
         drawing('text', { x: LEFT, y: height - 2 }, '0 s'),
         drawing('text', { x: LEFT + (width - LEFT) / 2, y: height - 2, 'text-anchor': 'middle' }, caption),
         drawing('text', { x: width - RIGHT, y: height - 2, 'text-anchor': 'end' }, roughly(this.#endMicros)),
@@ -104,11 +106,15 @@ export class Strip {
     );
   }
 
-  /** Servers where the run has some: clients are many, and nothing strikes them. */
   #hosts(): readonly string[] {
+    return this.#allHosts().slice(0, HOSTS_MAX);
+  }
+
+  /** Servers where the run has some: clients are many, and nothing strikes them. */
+  #allHosts(): readonly string[] {
     const hosts = inOrder(this.#facts.spans.filter(({ kind }) => kind === 'runs').map(({ host }) => host));
     const servers = this.#facts.hasOwnHosts ? [] : hosts.filter((host) => kindOf(host) === 'server');
-    return (servers.length > 0 ? servers : hosts).slice(0, HOSTS_MAX);
+    return servers.length > 0 ? servers : hosts;
   }
 
   #at(index: number): number {
