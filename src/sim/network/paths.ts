@@ -8,6 +8,7 @@ import type { StreamMessage } from '../kernel/host.js';
 import type { Kernel } from '../kernel/kernel.js';
 import type { Process } from '../kernel/process.js';
 import type { PacketEvent, PacketVerdict } from '../../core/seams.js';
+import { Fifo } from './fifo.js';
 import { Links } from './links.js';
 import type { Damage } from './damaged-frames.js';
 import type { UdpArrival } from './udp.js';
@@ -27,11 +28,11 @@ export interface Pair {
   /** When the link will have sent all messages so far. */
   busyUntil: Micros;
   /** Stream messages in the order of sending. Only the first one may be delivered. */
-  readonly stream: StreamEntry[];
+  readonly stream: Fifo<StreamEntry>;
   /** Delivered at this instant but not yet received. The scheduler may change the order of the events, but not of the messages. */
   readonly handed: StreamEntry[];
   /** Datagrams that keep their order, and the arrival time of the last one. */
-  readonly inOrder: Datagram[];
+  readonly inOrder: Fifo<Datagram>;
   lastArrival: Micros;
 }
 
@@ -145,7 +146,18 @@ export class Paths {
       const random = this.#kernel.random(`network/${from}->${to}`);
       const { latencyMicrosMin, latencyMicrosMax, loopbackMicros = LOOPBACK_MICROS } = this.shape;
       const baseMicros = from === to ? loopbackMicros : random.between(latencyMicrosMin, latencyMicrosMax);
-      pair = { from, to, what: `message to ${to}`, baseMicros, random, busyUntil: 0, stream: [], handed: [], inOrder: [], lastArrival: 0 };
+      pair = {
+        from,
+        to,
+        what: `message to ${to}`,
+        baseMicros,
+        random,
+        busyUntil: 0,
+        stream: new Fifo(),
+        handed: [],
+        inOrder: new Fifo(),
+        lastArrival: 0,
+      };
       row.set(to, pair);
     }
     return pair;

@@ -71,7 +71,7 @@ export class Streams {
   #handOver(pair: Pair, entry: StreamEntry, state: 'arrived' | 'broken', isReleased = false): void {
     if (!isReleased && this.#paths.links.find(pair.from, pair.to)?.holds(() => this.#handOver(pair, entry, state, true)) === true) return;
     entry.state = state;
-    while (pair.stream[0] !== undefined && pair.stream[0].state !== 'travelling') {
+    while (pair.stream.first !== undefined && pair.stream.first.state !== 'travelling') {
       const head = pair.stream.shift() as StreamEntry; // the loop condition saw it
       const { receiver, sender, from, bytes } = head.message;
       if (head.state === 'arrived' && receiver !== undefined && bytes > 0) this.#kernel.steps?.message(receiver, 'receive', from);
