@@ -52,6 +52,7 @@ export function drawPlan(random: Random, chaosMicros: Micros, rounds = 1): Plan 
     nodes,
     // The operator is one more.
     clients: sizes.clients + 1,
+    ...(sizes.lateMicrosMax !== undefined && { lateMicrosMax: sizes.lateMicrosMax }),
     isShipped,
     ...(!isShipped && drawOwnSettings(random.fork('own settings'), nodes)),
     strictness,

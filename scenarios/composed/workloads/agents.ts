@@ -5,7 +5,6 @@ import type { Platform, Services } from '../../../src/core/ports.js';
 import type { Workload } from '../../../src/core/run.js';
 import { servicesOf } from '../../agents/generated-agents.js';
 import { aboutStep } from '../../shared/requests/watched-services.js';
-import { performOnSchedule } from '../../shared/builders/kelpie-system.js';
 import { clientAttempt } from '../../shared/requests/client-attempt.js';
 import { drawRequests, type RequestOperation } from '../../shared/requests/generate.js';
 import {
@@ -19,7 +18,7 @@ import { AgentClient, type AgentOperation } from '../../shared/workloads/agent-c
 import { drawAgentOperation } from '../../shared/workloads/cluster-workload.js';
 import { numbered } from '../../shared/workloads/draw-operations.js';
 import type { User, WorkloadPart } from '../parts.js';
-import { drawInRounds } from './moments.js';
+import { drawInRounds, performInTime } from './moments.js';
 
 const PERMANENT = numbered('g', 2);
 const TEMPORARY = numbered('e', 2);
@@ -46,7 +45,7 @@ export const agents: WorkloadPart<AgentOperation> = {
   async setUp(user) {
     await Promise.all(PERMANENT.map((agent) => clientOf(user).createUntilDone(agent)));
   },
-  perform: (user, operations) => performOnSchedule(user.platform, operations, (operation) => clientOf(user).perform(operation)),
+  perform: (user, operations) => performInTime(user, operations, (operation) => clientOf(user).perform(operation)),
   async readBack(user) {
     const client = clientOf(user);
     const slot = { kind: 'agent', client: 0, atMicros: 0, deadlineMicros: 60_000_000, text: 'hello' } as const;

@@ -1,9 +1,8 @@
 /** Clients set, replace and cancel reminders. Those that are still set at the end of a round meet its restart and the next round. */
-import { performOnSchedule } from '../../shared/builders/kelpie-system.js';
 import { AlarmClient, type AlarmOperation, drawAlarmOperation } from '../../shared/workloads/alarm-client.js';
 import { numbered } from '../../shared/workloads/draw-operations.js';
 import type { WorkloadPart } from '../parts.js';
-import { drawInRounds } from './moments.js';
+import { drawInRounds, performInTime } from './moments.js';
 
 const ALARMS = numbered('a', 3);
 
@@ -12,7 +11,7 @@ export const alarms: WorkloadPart<AlarmOperation> = {
   kinds: ['alarm'],
   draw: (random, sizes) =>
     drawInRounds(random, sizes, 6, (own, slot) => drawAlarmOperation(own, slot, ALARMS.slice(0, sizes.actorsMax), sizes.nodes)),
-  perform: (user, operations) => performOnSchedule(user.platform, operations, (operation) => new AlarmClient(user).perform(operation)),
+  perform: (user, operations) => performInTime(user, operations, (operation) => new AlarmClient(user).perform(operation)),
   async finish(user) {
     await Promise.all(ALARMS.map((name) => new AlarmClient(user).waitUntilSilent(name)));
   },

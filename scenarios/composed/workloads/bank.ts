@@ -1,10 +1,9 @@
 /** Customers move money within and between ledgers, and an operator migrates those. */
-import { performOnSchedule } from '../../shared/builders/kelpie-system.js';
 import { BankClient, type BankOperation } from '../../shared/workloads/bank-client.js';
 import { drawBankOperation, migrateLedger, type MigrateOperation } from '../../shared/workloads/cluster-workload.js';
 import { numbered } from '../../shared/workloads/draw-operations.js';
 import type { User, WorkloadPart } from '../parts.js';
-import { drawInRounds } from './moments.js';
+import { drawInRounds, performInTime } from './moments.js';
 
 type BankWork = BankOperation | MigrateOperation;
 
@@ -25,7 +24,7 @@ export const bank: WorkloadPart<BankWork> = {
     await Promise.all(LEDGERS.map((name) => customerOf(user).open(name, OPENING)));
   },
   perform: (user, operations) =>
-    performOnSchedule(user.platform, operations, (operation) =>
+    performInTime(user, operations, (operation) =>
       operation.kind === 'migrate' ? migrateLedger(user, operation) : customerOf(user).perform(operation),
     ),
   async readBack(user) {

@@ -1,7 +1,9 @@
 import type { Random } from '../../../src/core/ports.js';
 import type { Operation } from '../../../src/core/run.js';
+import { performOnSchedule } from '../../shared/builders/kelpie-system.js';
 import { drawBurstMoments, drawOperations, type OperationSlot } from '../../shared/workloads/draw-operations.js';
-import type { Sizes } from '../parts.js';
+import type { Crowd } from '../crowd.js';
+import type { Sizes, User } from '../parts.js';
 
 /** About `usual` operations in each round, in bursts, or as many more as the crowd says. */
 export function drawInRounds<Op extends Operation>(
@@ -19,3 +21,10 @@ export function drawInRounds<Op extends Operation>(
   });
   return drawOperations(random, clients, moments.flat(), draw);
 }
+
+/** Performs those of one client. In a crowded seed it skips the overdue ones, which would otherwise pile up for the time after the faults. */
+export const performInTime = <Op extends Operation>(
+  { platform, stage }: User,
+  operations: readonly Op[],
+  perform: (operation: Op) => Promise<void>,
+): Promise<void> => performOnSchedule(platform, operations, perform, (stage.workload as Pick<Crowd, 'lateMicrosMax'>).lateMicrosMax);

@@ -1,12 +1,11 @@
 /** Clients append notes in every way, through chains of calls too. In some seeds there are more notebooks than one transaction claims. */
 import type { Random } from '../../../src/core/ports.js';
 import { SECOND } from '../../../src/core/time.js';
-import { performOnSchedule } from '../../shared/builders/kelpie-system.js';
 import { numbered, type OperationSlot, pickHot } from '../../shared/workloads/draw-operations.js';
 import { drawNoteOrRead, NotebookClient, type NotebookOperation } from '../../shared/workloads/notebook-client.js';
 import { TIMED_CALLS_MAX } from '../../shared/programs/bulk-operations.js';
 import type { Sizes, User, WorkloadPart } from '../parts.js';
-import { drawInRounds } from './moments.js';
+import { drawInRounds, performInTime } from './moments.js';
 
 type Note = { readonly kind: 'note'; readonly what: NotebookOperation['kind'] };
 /** The kinds of notebooks are also those of other workloads. */
@@ -49,8 +48,8 @@ export const notebooks: WorkloadPart<NoteOperation> = {
     return [...drawInRounds(random, sizes, 8, (one, at) => drawNote(one, at, sizes)), crowd].map(asNote);
   },
   perform: (user, operations) =>
-    performOnSchedule(
-      user.platform,
+    performInTime(
+      user,
       operations,
       ({ what, ...fields }) => clientOf(user).perform({ ...fields, kind: what } as NotebookOperation), // `asNote` made it
     ),

@@ -1,10 +1,9 @@
 /** Clients append to files in sandboxes, and an operator teleports those. */
-import { performOnSchedule } from '../../shared/builders/kelpie-system.js';
 import type { BoxOperation } from '../../shared/workloads/cluster-workload.js';
 import { numbered } from '../../shared/workloads/draw-operations.js';
 import { SandboxClient } from '../../shared/workloads/sandbox-client.js';
 import type { WorkloadPart } from '../parts.js';
-import { drawInRounds } from './moments.js';
+import { drawInRounds, performInTime } from './moments.js';
 
 const BOXES = numbered('s', 2);
 
@@ -21,7 +20,7 @@ export const sandboxes: WorkloadPart<BoxOperation> = {
   async setUp(user) {
     await Promise.all(BOXES.map((box) => new SandboxClient(user).begin(box, 0)));
   },
-  perform: (user, operations) => performOnSchedule(user.platform, operations, (operation) => new SandboxClient(user).perform(operation)),
+  perform: (user, operations) => performInTime(user, operations, (operation) => new SandboxClient(user).perform(operation)),
   finish: (user) => new SandboxClient(user).finish(BOXES),
   async readBack(user) {
     await Promise.all(BOXES.map((box) => new SandboxClient(user).probe(box)));
