@@ -218,6 +218,7 @@ describe.skipIf(!hasChromium)('the page of a pass', () => {
     expect([code, deaths.length > 0]).toEqual([0, true]);
     const page = await opened('pass.html');
     await page.setViewportSize({ width: 1_400, height: 800 });
+    expect(await page.evaluate('window.scrollY')).toBe(0);
     expect(await cutOff(page, '.lanes > div, .what')).toEqual([]);
     expect(await page.locator('.run-chart .name').count()).toBe(overview.hosts.length);
     expect(await page.locator('.run-chart .request').count()).toBe(overview.operations.total);

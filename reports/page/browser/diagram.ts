@@ -123,11 +123,15 @@ export class Diagram {
       row.classList.toggle('cause', causes.has(index));
       row.querySelector('button')?.setAttribute('aria-pressed', String(index === picked));
     }
-    this.#rowElements()
-      .find((row) => row.classList.contains('picked'))
-      ?.querySelector('.what')
-      ?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
+    this.#revealPicked();
     this.draw();
+  }
+
+  /** Scrolls only the diagram's pane. `scrollIntoView` also moves the window, away from the charts above the pane. */
+  #revealPicked(): void {
+    const { scrollX, scrollY } = window;
+    this.root.querySelector('.row.picked .what')?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
+    window.scrollTo(scrollX, scrollY);
   }
 
   #rowElements(): readonly HTMLElement[] {
