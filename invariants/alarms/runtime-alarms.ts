@@ -1,4 +1,8 @@
-/** The alarms of leases, calls, the database, the disk and sandboxes. Each is safe, so no other invariant asks why it was raised. */
+/**
+ * An alarm is an event in which a node reports a problem, such as a lost lease. Reporting one never breaks safety, so no other invariant notices
+ * a false one. These rules require a recent fault for each alarm about leases, calls, the database, the disk and sandboxes. `troubles` lists the
+ * kinds of fault that count, and `chosen` the buggify points.
+ */
 import { localKey } from '../bookkeeping/event-keys.js';
 import { recoveryMicros } from '../bookkeeping/recovery-time.js';
 import { violationAt } from '../../src/core/invariant.js';
@@ -11,8 +15,8 @@ const LOSSES = 'losses-have-a-cause';
 const JOURNALS = 'untouched-journals-are-usable';
 const BLAME = 'no-blame-for-outages';
 
-/** The causes for a transaction that has failed or was late, on the node of the event. */
-const ofStore = ({ settings }: Facts, event: TraceEvent, does: string, moreMicros: Micros = 0): Causes => ({
+/** The faults that explain a failed or late transaction on the node of the event. */
+const storeCauses = ({ settings }: Facts, event: TraceEvent, does: string, moreMicros: Micros = 0): Causes => ({
   does,
   withinMicros: 2 * settings.of(event, 'storeMicros') + moreMicros,
   troubles: STORE_DELAYS,
@@ -20,8 +24,8 @@ const ofStore = ({ settings }: Facts, event: TraceEvent, does: string, moreMicro
   isNormalIfSlow: true,
 });
 
-/** For what a node finds in a message or a response. That may have waited for the node, but not for the time of a whole recovery. */
-const ofRecent = ({ knobs, truth }: Facts, { at, node }: TraceEvent, does: string): Causes => ({
+/** The cause of a problem that a node finds in a message is at most one recovery time old, unless the node was paused meanwhile. */
+const recentCauses = ({ knobs, truth }: Facts, { at, node }: TraceEvent, does: string): Causes => ({
   does,
   withinMicros: truth.untilMicros(['pause'], node) >= at - recoveryMicros(knobs) ? undefined : recoveryMicros(knobs),
 });
@@ -33,7 +37,7 @@ const losses: Row = {
   start(facts) {
     const { truth } = facts;
     let hasMembers = false;
-    /** A node that takes the cluster over has suspected nobody, and may die before it says so. */
+    /** A node that takes the cluster over declares members failed without suspecting them first, and may die before it reports that. */
     let takeoverMicros = Number.NEGATIVE_INFINITY;
     const suspectedMicros = new Map<NodeId, Micros>();
     const claims = new Map<string, number>();
@@ -44,8 +48,8 @@ const losses: Row = {
         'heartbeat.suspect': ({ member }, { at }) => void suspectedMicros.set(member, at),
         'claim.commit': ({ actor, token }, { index }) => void claims.set(`${actor} ${token}`, index),
         'lease.lost'({ actor, token, newestToken }, event) {
-          const troubledMicros = truth.untilMicros([...STORE_DELAYS, 'kill', 'pause', 'heartbeat/late-answer']);
-          const causeMicros = Math.max(troubledMicros, takeoverMicros, suspectedMicros.get(event.node) ?? troubledMicros);
+          const lastFaultMicros = truth.untilMicros([...STORE_DELAYS, 'kill', 'pause', 'heartbeat/late-answer']);
+          const causeMicros = Math.max(lastFaultMicros, takeoverMicros, suspectedMicros.get(event.node) ?? lastFaultMicros);
           // The node learns of its failure at its next renewal, or at its next commit.
           const mayBeFailed = truth.isSlow || causeMicros >= event.at - recoveryMicros(facts.knobs);
           facts.comparisons++;
@@ -62,7 +66,7 @@ const expiries = alarm(
   'A node lets its lease expire only if it cannot reach the database in time, or if its wall clock jumps.',
   (facts) => ({
     'lease.expire-local': ({ actor, byWallClock }, event) => ({
-      ...ofStore(facts, event, `lets its lease of ${actor} run out`, facts.settings.of(event, 'leaseMicros')),
+      ...storeCauses(facts, event, `lets its lease of ${actor} run out`, facts.settings.of(event, 'leaseMicros')),
       chosen: byWallClock ? ['lease/give-up', 'wall-clock'] : ['lease/give-up'],
     }),
   }),
@@ -72,20 +76,20 @@ const storeFailures = alarm(
   'A transaction fails or stays without a result only if the database or the way to it is in trouble, or others conflict with it.',
   (facts) => {
     const conflicts = new Map<NodeId, Micros>();
-    /** Activations with a commit that had no result. The cause of that explains their failure too. */
+    /** Activations with a commit whose result is unknown. The same fault explains why the activation fails. */
     const undecided = new Set<string>();
-    // Its attempts share one timeout, which conflicts can use up.
+    // The attempts of a transaction share one timeout, which conflicts can use up.
     const unlessContended = (event: TraceEvent, does: string): Causes | undefined =>
       event.at - (conflicts.get(event.node) ?? -Infinity) <= facts.settings.of(event, 'storeMicros')
         ? undefined
-        : ofStore(facts, event, does);
+        : storeCauses(facts, event, does);
     return {
       database: ({ code }, { node, at }) => void (code === databaseErrorCode.notCommitted && conflicts.set(node, at)),
       'commit.unknown'({ actor }, event) {
         undecided.add(localKey(event, actor));
         return {
           // `commit/late` waits for two periods of renewal, in which the transaction may time out.
-          ...ofStore(facts, event, `has no result for a commit of ${actor}`, 2 * facts.settings.of(event, 'leaseRenewMicros')),
+          ...storeCauses(facts, event, `has no result for a commit of ${actor}`, 2 * facts.settings.of(event, 'leaseRenewMicros')),
           chosen: ['commit/doubt', 'commit/late', 'full-store'],
         };
       },
@@ -99,15 +103,15 @@ const storeFailures = alarm(
   },
 );
 
-const ofDamage = (facts: Facts, event: TraceEvent, does: string): Causes => ({
-  ...ofRecent(facts, event, does),
+const damageCauses = (facts: Facts, event: TraceEvent, does: string): Causes => ({
+  ...recentCauses(facts, event, does),
   chosen: ['damaged-record'],
 });
 
 const damagedRecords = alarm('A node finds a record of the database damaged only if it is.', (facts) => ({
-  'member.blocked': ({ reason }, event) => ofDamage(facts, event, `cannot change the list of members: ${reason}`),
-  'claim.release-fail': ({ actor, code }, event) => ofDamage(facts, event, `cannot release ${actor}: ${code}`),
-  'lease.damaged': ({ actor }, event) => ofDamage(facts, event, `cannot read its lease of ${actor}`),
+  'member.blocked': ({ reason }, event) => damageCauses(facts, event, `cannot change the list of members: ${reason}`),
+  'claim.release-fail': ({ actor, code }, event) => damageCauses(facts, event, `cannot release ${actor}: ${code}`),
+  'lease.damaged': ({ actor }, event) => damageCauses(facts, event, `cannot read its lease of ${actor}`),
 }));
 
 const LASTING_ERRORS: ReadonlySet<string> = new Set(['corrupted', 'invalid-argument', 'too-large']);
@@ -117,7 +121,7 @@ const hopelessWork = alarm('The background work of the runtime fails only with e
     // The code of an actor may reject a reminder with any error.
     if (work === 'reminder-delivery' || !LASTING_ERRORS.has(code)) return undefined;
     const does = `fails in its ${work}: ${code}`;
-    return code === 'corrupted' ? ofDamage(facts, event, does) : { does };
+    return code === 'corrupted' ? damageCauses(facts, event, does) : { does };
   },
 }));
 
@@ -144,7 +148,7 @@ const malformedCalls: Row = {
 
 const LOST_NODES = ['kill', 'crash', 'pause'] as const;
 
-/** A call that is suspected gets an error which says that it has cost a node. */
+/** `invoke.suspected` rejects a call because its earlier attempts seem to have killed their nodes. */
 const blame: Row = {
   id: BLAME,
   statement: 'No call is rejected for the loss of a node if only the database has failed.',
@@ -166,7 +170,7 @@ const blame: Row = {
   },
 };
 
-/** A node continues without its log or checkpoints, so one that refuses every entry only costs time. */
+/** A node continues without its log or checkpoints, so a log that rejects every entry breaks no other invariant. */
 const unusableJournals = alarm(
   'A node can use its log and its checkpoints unless its disk has failed, even after a crash.',
   () => ({

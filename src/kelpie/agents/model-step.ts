@@ -1,4 +1,4 @@
-/** Asks the model of an agent, and reads its answer. */
+/** Sends an agent's conversation to its model, and turns the response into the outcome of a step. */
 import type { Micros, ServiceResponse } from '../../core/ports.js';
 import { checkNesting, utf8 } from '../values/json.js';
 import { AGENT_TEXT_BYTES_MAX, type Fields } from './agent-state.js';
@@ -20,7 +20,7 @@ const RATE_WINDOW_MICROS: Micros = 60_000_000;
 export async function askModel(access: PeerAccess, request: ModelRequest): Promise<Outcome> {
   const { services, emitter, options, actor, key, idempotencyKey } = access;
   const tools = request.tools.map(described);
-  // A delay says nothing about length, so it neither raises a doubt nor ends one.
+  // `doubt` tells the next step that the conversation may be too long. A timeout or a rate limit does not show that, so it leaves `doubt` unchanged.
   let { doubt } = request;
   const chat: Send = async (messages, halvings, timeoutMicros) => {
     const headers = headersOf(halvings === 0 ? idempotencyKey : `${idempotencyKey}/${halvings}`);
@@ -34,6 +34,7 @@ export async function askModel(access: PeerAccess, request: ModelRequest): Promi
   const advice = `; if the model cannot take a conversation of ${bytesOf(request.messages)} bytes, lower agents.conversationBytesMax`;
   const asked = await ask(access, { ...CHAT, repeatable: true, send, advice: shortened(request.messages) === undefined ? '' : advice });
   const { findings = doubt && { doubt }, shortening } = latest ?? {};
+  // A rate limit may have left room only for the shorter request. Wait, and try the whole conversation once more before accepting the shorter one.
   if (shortening?.status === 429 && request.doubt?.isProved !== true) {
     const askedMicros = Math.min(RATE_WINDOW_MICROS, Math.floor(options.takeOverMicros / 3));
     emitter.emit({ type: 'peer.wait', actor, key, askedMicros, isTooLong: false });

@@ -9,7 +9,7 @@ import type { Asked, Case, Caveat, Run, Verdict } from '../../core/run.js';
 import { toEach, type TraceEvent, type TraceListener } from '../../core/trace.js';
 import { Audit } from '../audit/audit.js';
 import { SimCalendar } from './calendar.js';
-import { witnessesOf } from '../trace/witnesses.js';
+import { type Witnesses, witnessesOf } from '../trace/witnesses.js';
 import { SimCluster } from '../database/cluster.js';
 import { correctCauses } from '../trace/causes.js';
 import { spreadOf } from '../hosts/clock.js';
@@ -60,7 +60,7 @@ export class Simulation<Parts> {
   readonly #case: Case;
   readonly #scenario: RunnableScenario<Parts>;
   readonly #mode: ScenarioMode;
-  readonly #options: SimulateOptions<Parts> & Tracking;
+  readonly #options: SimulateOptions<Parts> & Watching & Tracking;
   readonly #random: Random;
   readonly #kernel: Kernel;
   readonly #calendar: SimCalendar;
@@ -73,7 +73,7 @@ export class Simulation<Parts> {
   readonly #guard: Guard;
   readonly #rejections: RejectionCatcher;
   readonly #machines = new Map<NodeId, Machine>();
-  readonly #servers: Machine[];
+  readonly #servers: Machine[] = [];
   readonly #hosts: HostControl;
   readonly #deployer: Deployer;
   readonly #budget: Budget;
@@ -99,6 +99,7 @@ export class Simulation<Parts> {
   #isCut = false;
   #verdict: ResultInput['ended'];
 
+  /** Each part needs only earlier ones while it is created. Its callbacks may use later ones. */
   constructor(run: Case, options: SimulateOptions<Parts> & Watching & Tracking) {
     const scenario: RunnableScenario<Parts> = options.scenario;
     if (run.scenario !== scenario.id) throw new RangeError(`the case is for scenario '${run.scenario}', not '${scenario.id}'`);
@@ -109,34 +110,93 @@ export class Simulation<Parts> {
     this.#mode = modeOf(scenario);
     const { redraw } = options;
     const isRedrawn = redraw === undefined ? undefined : (): boolean => this.#now() > redraw.afterMicros;
-    const random = redraw === undefined || isRedrawn === undefined ? randomOf(run.seed) : redrawnRandomOf(run.seed, isRedrawn, redraw.nth);
-    this.#random = random;
-    this.#buggify = new BuggifyPoints(run.choices ?? {}, random.fork('buggify'));
-    const goesPast = this.#goesPast.bind(this);
+    this.#random = redraw === undefined || isRedrawn === undefined ? randomOf(run.seed) : redrawnRandomOf(run.seed, isRedrawn, redraw.nth);
+    this.#buggify = new BuggifyPoints(run.choices ?? {}, this.#random.fork('buggify'));
     this.#withinBudget = run.profile !== 'beyond-budget';
-    this.#invariants = new InvariantChecker(
-      scenario.invariants,
-      run.knobs,
-      options.invariantBatch,
-      messageMicrosOf(run),
-      goesPast,
-      this.#withinBudget,
-    );
+
+    this.#invariants = this.#createInvariantChecker();
     this.#convergence = scenario.convergence?.();
     this.#goals = new Goals(scenario.sometimes ?? {});
-    const judge: TraceListener = (event) => {
-      this.#invariants.observe(event);
-      options.conformance?.observe(event);
-    };
-    this.#judge = scenario.judgedAs?.(judge) ?? judge;
+    this.#judge = this.#createJudge();
     this.#endsAt = scenario.endsAt?.();
     this.#recording = options.record === true ? new Recording() : undefined;
+
+    const witnesses = witnessesOf(options.witnesses, (node) => this.#machines.get(node)?.disk.durableFiles() ?? []);
+    this.#kernel = this.#createKernel(witnesses, isRedrawn);
+    this.#late = new LateTurn(this.#kernel, run, (caveat) => {
+      if (!this.#caveats.has(caveat.id)) this.#caveats.set(caveat.id, caveat);
+    });
+    this.#calls = new KeptCalls(this.#kernel, run, options.learning !== undefined);
+    this.#calendar = new SimCalendar(this.#kernel);
+    this.#network = new Network(this.#kernel, run.network, scenario.topicOf?.bind(scenario));
+    // V8 allocates a function literal that is assigned to a property among the old objects, where it would keep the run alive.
+    const onBind = (node: string): void => this.#hosts.changed(node);
+    this.#network.udp.onBind = onBind;
+    this.#cluster = new SimCluster(this.#kernel, this.#network, { testify: witnesses?.committed });
+    this.#services = new SimServices(this.#kernel, this.#network, scenario.peers ?? {});
+    this.#tcp = this.#createTcp();
+
+    this.#plan = this.#createFaultPlan();
+    this.#kernel.judge = this.#plan;
+    this.#kernel.calls = options.calls;
+    this.#kernel.steps = this.#plan.watchSteps(options.onStep, scenario.environment?.callSite);
+    this.#budget = scenario.budget(run.workload, run.chaosMicros);
+    checkBudget(run, scenario, this.#budget.nodes);
+    for (const caveat of idleRollout(run.rollout)) this.#caveats.set(caveat.id, caveat);
+
+    const machineRandom = this.#random.fork('machines');
+    this.#deployer = this.#createDeployer();
+    this.#hosts = this.#createHostControl(machineRandom);
+    this.#audit = this.#createAudit();
+    this.#failures = this.#createFailures();
+    this.#stage = this.#createStage(machineRandom);
+    this.#phases = this.#createPhases();
+    // Hosts that the scenario starts itself do not exist yet.
+    for (const node of this.#mode.serversStartedBy === 'scenario' ? [] : this.#budget.nodes) this.#server(node, machineRandom);
+
+    this.#guard = this.#createGuard();
+    this.#rejections = this.#createRejectionCatcher();
+  }
+
+  async run(): Promise<Simulated> {
+    listenForSearches(() => this.#kernel.advanced());
+    try {
+      return await this.#runToResult();
+    } finally {
+      listenForSearches(undefined);
+    }
+  }
+
+  #createInvariantChecker(): InvariantChecker {
+    const run = this.#case;
+    return new InvariantChecker(
+      this.#scenario.invariants,
+      run.knobs,
+      this.#options.invariantBatch,
+      messageMicrosOf(run),
+      this.#goesPast.bind(this),
+      this.#withinBudget,
+    );
+  }
+
+  /** Passes events to the invariants and the specs. The scenario may translate them first. */
+  #createJudge(): TraceListener {
+    const judge: TraceListener = (event) => {
+      this.#invariants.observe(event);
+      this.#options.conformance?.observe(event);
+    };
+    return this.#scenario.judgedAs?.(judge) ?? judge;
+  }
+
+  #createKernel(witnesses: Witnesses | undefined, isRedrawn: (() => boolean) | undefined): Kernel {
+    const run = this.#case;
+    const scenario = this.#scenario;
+    const options = this.#options;
     const recorders: TraceListener[] = options.record === true ? [(event) => this.#recording?.trace.push(event)] : [];
     if (options.recorder !== undefined) recorders.push(options.recorder);
-    const witnesses = witnessesOf(options.witnesses, (node) => this.#machines.get(node)?.disk.durableFiles() ?? []);
-    this.#kernel = new Kernel({
+    return new Kernel({
       testify: witnesses?.emitted,
-      random,
+      random: this.#random,
       strategy: run.strategy,
       ...(isRedrawn === undefined ? {} : { isRedrawn }),
       quantumMicros: run.quantumMicros,
@@ -153,70 +213,79 @@ export class Simulation<Parts> {
       onKill: (process) => this.#machines.get(process.node)?.died(process, 'machine'),
       ...(scenario.settled === undefined ? {} : { settled: () => scenario.settled?.(this.#stage) }),
     });
-    this.#late = new LateTurn(this.#kernel, run, (caveat) => {
-      if (!this.#caveats.has(caveat.id)) this.#caveats.set(caveat.id, caveat);
-    });
-    this.#calls = new KeptCalls(this.#kernel, run, options.learning !== undefined);
-    this.#calendar = new SimCalendar(this.#kernel);
-    this.#network = new Network(this.#kernel, run.network, scenario.topicOf?.bind(scenario));
-    // V8 allocates a function literal that is assigned to a property among the old objects, where it would keep the run alive.
-    const onBind = (node: string): void => this.#hosts.changed(node);
-    this.#network.udp.onBind = onBind;
-    this.#cluster = new SimCluster(this.#kernel, this.#network, { testify: witnesses?.committed });
-    this.#services = new SimServices(this.#kernel, this.#network, scenario.peers ?? {});
-    this.#tcp = new SimTcp({
+  }
+
+  #createTcp(): SimTcp {
+    return new SimTcp({
       host: this.#kernel,
       link: this.#network,
-      timeoutMicros: run.network.tcpTimeoutMicros,
+      timeoutMicros: this.#case.network.tcpTimeoutMicros,
       hasPower: (node) => this.#machines.get(node)?.hardware.hasPower === true,
       onListen: (node) => {
         this.#plan.wakeUps?.learn(node, 'serves');
         this.#hosts.changed(node);
       },
     });
-    this.#plan = new FaultPlan(this.#kernel, run.faults, options.faults, [...(run.disabled ?? []), ...(options.disabled ?? [])], (fault) =>
-      startOf(fault, run, redraw, this.#now()),
-    );
-    this.#kernel.judge = this.#plan;
-    this.#kernel.calls = options.calls;
-    this.#kernel.steps = this.#plan.watchSteps(options.onStep, scenario.environment?.callSite);
-    this.#budget = scenario.budget(run.workload, run.chaosMicros);
-    checkBudget(run, scenario, this.#budget.nodes);
-    for (const caveat of idleRollout(run.rollout)) this.#caveats.set(caveat.id, caveat);
-    const machines = random.fork('machines');
-    this.#servers = [];
-    this.#deployer = new Deployer({
+  }
+
+  #createFaultPlan(): FaultPlan {
+    const run = this.#case;
+    const { faults, redraw } = this.#options;
+    const disabled = [...(run.disabled ?? []), ...(this.#options.disabled ?? [])];
+    return new FaultPlan(this.#kernel, run.faults, faults, disabled, (fault) => startOf(fault, run, redraw, this.#now()));
+  }
+
+  #createDeployer(): Deployer {
+    return new Deployer({
       kernel: this.#kernel,
-      run,
-      disabled: options.disabled ?? [],
+      run: this.#case,
+      disabled: this.#options.disabled ?? [],
       isOfUser: this.#mode.isDiscovered,
-      isInService: (machine) => this.#hosts.startsAgain(machine) && scenario.clientHosts?.includes(machine.node) !== true,
+      isInService: (machine) => this.#hosts.startsAgain(machine) && this.#scenario.clientHosts?.includes(machine.node) !== true,
       faultsEndedMicros: () => this.#plan.quietSinceMicros,
       audit: () => this.#audit?.rollout,
       failRun: (reason) => this.#crash(reason),
     });
-    this.#hosts = new HostControl({
+  }
+
+  #createHostControl(random: Random): HostControl {
+    return new HostControl({
       deployer: this.#deployer,
       kernel: this.#kernel,
       network: this.#network,
       servers: this.#servers,
-      random: machines,
+      random,
       machine: (node, program, own, on) => this.#machine(node, program, own, on),
       isKnown: (node) => this.#machines.has(node),
       effectLimits: this.#case.effectLimits,
     });
-    const parts = { kernel: this.#kernel, hosts: this.#hosts, machines: this.#machines };
-    this.#audit = scenario.auditBaseline === undefined ? undefined : new Audit({ ...parts, names: this.#names });
-    this.#failures = new Failures({
-      ...parts,
+  }
+
+  #createAudit(): Audit | undefined {
+    if (this.#scenario.auditBaseline === undefined) return undefined;
+    return new Audit({ kernel: this.#kernel, hosts: this.#hosts, machines: this.#machines, names: this.#names });
+  }
+
+  #createFailures(): Failures {
+    return new Failures({
+      kernel: this.#kernel,
+      hosts: this.#hosts,
+      machines: this.#machines,
       plan: this.#plan,
-      scenario,
+      scenario: this.#scenario,
       ledger: this.#audit?.ledger,
       disturbance: () => this.#disturbance(),
       caveat: (caveat) => this.#stage.caveat(caveat),
       failRun: (reason, thrown) => this.#crash(reason, thrown),
     });
-    this.#stage = {
+  }
+
+  /** What the code of the scenario can see and do. */
+  #createStage(machineRandom: Random): Stage<Parts> {
+    const run = this.#case;
+    const scenario = this.#scenario;
+    const options = this.#options;
+    return {
       workload: withoutAbsences(run.workload, options.disabled),
       knobs: run.knobs,
       parts: options.parts ?? scenario.parts,
@@ -225,7 +294,7 @@ export class Simulation<Parts> {
       ...(this.#mode.serversStartedBy === 'simulator' && {
         servers: {
           get: (node) => this.#hosts.handleOfServer(node),
-          add: (node) => this.#hosts.addServer(node, () => this.#server(node, machines)),
+          add: (node) => this.#hosts.addServer(node, () => this.#server(node, machineRandom)),
           retire: (node) => this.#hosts.retire(node),
         },
       }),
@@ -252,9 +321,14 @@ export class Simulation<Parts> {
       pointName: (name, machine) => this.#names.add(name, machine),
       option: (name) => (scenario as Switches)[name],
       held: (name, times) => this.#invariants.held(name, times),
-      goesPast,
+      goesPast: this.#goesPast.bind(this),
     };
-    this.#phases = new Phases(this.#kernel, scenario, {
+  }
+
+  #createPhases(): Phases<Parts> {
+    const run = this.#case;
+    const scenario = this.#scenario;
+    return new Phases(this.#kernel, scenario, {
       run,
       stage: this.#stage,
       calendar: this.#calendar,
@@ -269,33 +343,28 @@ export class Simulation<Parts> {
       asClient: (node, what, program, done) => this.#asClient(node, what, program, done),
       decide: (verdict, reason) => this.#decide(verdict, reason),
     });
-    // Hosts that the scenario starts itself do not exist yet.
-    for (const node of this.#mode.serversStartedBy === 'scenario' ? [] : this.#budget.nodes) this.#server(node, machines);
-    this.#guard = new Guard({
-      mode: scenario.ambient ?? 'strict',
+  }
+
+  #createGuard(): Guard {
+    return new Guard({
+      mode: this.#scenario.ambient ?? 'strict',
       current: () => {
         const process = this.#kernel.current;
         return process === undefined ? undefined : this.#machines.get(process.node)?.ambient(process);
       },
       refused: (use) => this.#failures.refused(use),
       abort: (error) => this.#realServers.abort(error),
-      wasTerminated: options.wasTerminated,
+      wasTerminated: this.#options.wasTerminated,
     });
-    this.#rejections = new RejectionCatcher((reason, promise) => {
+  }
+
+  #createRejectionCatcher(): RejectionCatcher {
+    return new RejectionCatcher((reason, promise) => {
       const process = this.#kernel.current;
       if (process === undefined) return false;
       this.#failures.crashed(process, reason, promise);
       return true;
-    }, options.wasTerminated);
-  }
-
-  async run(): Promise<Simulated> {
-    listenForSearches(() => this.#kernel.advanced());
-    try {
-      return await this.#runToResult();
-    } finally {
-      listenForSearches(undefined);
-    }
+    }, this.#options.wasTerminated);
   }
 
   async #runToResult(): Promise<Simulated> {
