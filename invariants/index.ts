@@ -17,6 +17,7 @@ import { asGoodAsBefore } from './limits/as-good-as-before.js';
 import { atomicCommit } from './fdb-transaction/atomic-commit.js';
 import { atomicVisibility } from './wal/atomic-visibility.js';
 import { auditsMatchRequests } from './responses/audits-match-requests.js';
+import { begunOperationsFinish } from './safety/begun-operations-finish.js';
 import { bufferEmptyWhenIdle } from './actor-state/buffer-empty-when-idle.js';
 import { callsAreNotOvertaken } from './safety/calls-are-not-overtaken.js';
 import { cancelledRemindersStaySilent } from './reminders/cancelled-reminders-stay-silent.js';
@@ -126,6 +127,7 @@ const all: readonly Invariant[] = [
   atomicCommit,
   atomicVisibility,
   auditsMatchRequests,
+  begunOperationsFinish,
   bufferEmptyWhenIdle,
   callsAreNotOvertaken,
   cancelledRemindersStaySilent,

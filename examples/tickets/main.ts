@@ -11,7 +11,6 @@ const node = await startNode({
   listen: { host: '127.0.0.1', port: 0 },
   dataDirectory: join(folder, 'n1'),
   database: { kind: 'embedded', directory: join(folder, 'store') },
-  strictCalls: true,
   actors,
   log: { level: 'warn' },
 });

@@ -5,7 +5,6 @@ const VISITORS = ['ann', 'ben', 'eve'];
 const SEATS = ['a1', 'a2'];
 
 export default kelpieSimulation('a seat is sold once', {
-  strictCalls: true,
   actors,
   operations: {
     buy: ({ actor, random }) => actor(Visitor, random.pick(VISITORS)).buy({ show: 'hamlet', seat: random.pick(SEATS) }),

@@ -93,7 +93,6 @@ class StepsArePromptChecker implements Checker {
       case 'activate.done':
       case 'request.duplicate':
       case 'invoke.code-end':
-      case 'invoke.journaled':
       case 'invoke.overrun':
       case 'deactivate.yield':
         return begin('the start of the next call', on(body.actor));
@@ -192,7 +191,6 @@ export const stepsArePrompt: Invariant<AnyBody> = {
     'invoke.start',
     'invoke.end',
     'invoke.code-end',
-    'invoke.journaled',
     'invoke.overrun',
     'commit.start',
     'commit.done',

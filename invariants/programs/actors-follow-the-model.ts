@@ -119,16 +119,16 @@ class ModelChecker implements Checker {
       }
       case 'program.receive': {
         const caller = this.#callers.get(body.send);
-        if (caller !== undefined && event.at > (caller.overAt ?? event.at) && codeIn(body.seen) === undefined) {
+        if (caller !== undefined && event.at > (caller.concludedAt ?? event.at) && codeIn(body.seen) === undefined) {
           return tooLate(event, caller, `the call ${body.send}`, 'rejects', body.seen);
         }
-        // A hook that has given way must repeat its arguments. Without `strictCalls`, each run names its calls differently in them.
+        // A hook that has given way must repeat its arguments, which may depend on the state.
         const isRepeat =
           caller?.begin.entry.is === 'onDeactivate' && this.#activations.get(localKey(event, caller.begin.actor))?.hasYielded;
         if (isRepeat === true && body.unsure && body.seen === thrown('actor-error')) return undefined;
         // Code that was stopped gets its error a moment before any event says so.
         const isLate = caller !== undefined && body.seen === thrown('actor-deactivated');
-        return this.#requests.received(event, body, isLate, caller?.overAt === undefined);
+        return this.#requests.received(event, body, isLate, caller?.concludedAt === undefined);
       }
       case 'program.record':
       case 'program.work':
@@ -226,7 +226,7 @@ class ModelChecker implements Checker {
         activation.phase = 'active';
         return this.#conclude(event, activation, 'ok');
       case 'deactivate.yield':
-        activation.run?.attempt?.givesWay();
+        activation.run?.attempt.givesWay();
         Object.assign(activation, { phase: 'active', hasYielded: true });
         return this.#conclude(event, activation, 'ended');
       case 'deactivate.done':
@@ -235,7 +235,7 @@ class ModelChecker implements Checker {
           return outOfOrder(event, activation, 'runs onDeactivate', 'it stops without that');
         return this.#conclude(event, activation, 'ok');
       case 'activate.drop':
-        if (activation.run !== undefined) activation.run.overAt ??= event.at;
+        activation.run?.conclude(event);
         return undefined;
       default:
         return undefined;
@@ -296,12 +296,13 @@ class ModelChecker implements Checker {
       return outOfOrder(event, activation, 'starts no code for a request that is over', `it runs ${entry.is} for ${request}`);
     }
     const send = entry.is === 'call' ? this.#requests.find(entry.send) : undefined;
-    const run = new Run(event, body, { before, token, send, lateMicros: this.#reminderTimes.lateMicros(event, actor, request) });
+    const run = new Run(
+      event,
+      body,
+      { before, token, send, lateMicros: this.#reminderTimes.lateMicros(event, actor, request) },
+      this.#repeats,
+    );
     this.#runs.set(body.run, run);
-    if (body.isStrict === true) run.attempt = this.#repeats.begin(event, run.serves, run.isForReminder, run.program);
-    // The first copy of any other call may arrive after its repeats, and looks for their journal only if it makes a call.
-    if (run.attempt !== undefined) run.attempt.mustReportSkip = entry.is === 'onReminder' || send?.call.requestId !== undefined;
-    if (send?.copies.length === 1) send.act?.attempt.arrived(event, send.act);
     Object.assign(activation, { run, fate: 'open', hasRunCode: true });
     if (entry.is === 'onDeactivate') activation.phase = 'deactivating';
     return undefined;
@@ -312,7 +313,7 @@ class ModelChecker implements Checker {
     const step = run?.nextStep;
     run?.stepEnded(event);
     if (run === undefined || step === undefined) return undefined;
-    run.attempt?.stepEnded(event, step, seen);
+    run.attempt.stepEnded(event, step, seen);
     if (event.at <= (run.overAt ?? event.at) || seen === STARTED || seen === SKIPPED) return undefined;
     if (step.do === 'sleep') return seen === '"not aborted"' ? tooLate(event, run, code, 'finds its signal aborted', seen) : undefined;
     return USES_CONTEXT.test(step.do) && codeIn(seen) === undefined ? tooLate(event, run, code, 'throws', seen) : undefined;
@@ -340,8 +341,8 @@ class ModelChecker implements Checker {
     const { send, before } = run.start;
     if (send === undefined) return undefined;
     const isRead = !hasWritten(before, after, run.begin.version);
-    // A reminder may replace a read with another call.
-    if (isRead && run.mayBeRenamed && run.isForReminder) return undefined;
+    // A later run of the caller may replace a read with another call.
+    if (isRead && run.isNested) return undefined;
     const violation = this.#requests.tookEffect(event, send, result);
     return violation ?? (isRead ? undefined : send.act?.attempt.tookEffect(event, send.act, send.copies[0] === send));
   }
@@ -357,16 +358,14 @@ class ModelChecker implements Checker {
       return run.violation(event, { expected, seen: 'it succeeds', event: run.event });
     }
     run.start.send?.request.allowed.set(success.result, event.index);
-    return run.attempt?.judge(event, 'ok') ?? this.#wrongRequestId(event, run) ?? success;
+    return run.attempt.judge(event, 'ok') ?? this.#wrongRequestId(event, run) ?? success;
   }
 
-  #invocationEnded(event: TraceEvent, activation: Activation, { outcome, commit }: InvocationEnd): ViolationDetails | undefined {
+  #invocationEnded(event: TraceEvent, activation: Activation, { outcome }: InvocationEnd): ViolationDetails | undefined {
     const { run } = activation;
     const violation = this.#conclude(event, activation, outcome);
     if (run === undefined) return violation;
     if (run.passesOn(outcome)) run.start.send?.request.passedOn.add(outcome);
-    const mayBeFirstCopy = !run.isForReminder && run.start.send?.call.requestId === undefined;
-    if (mayBeFirstCopy && commit === null && outcome !== 'ended' && !isRetriable(outcome)) run.attempt?.leavesNothing();
     return violation;
   }
 
@@ -376,7 +375,7 @@ class ModelChecker implements Checker {
     activation.run = undefined;
     activation.failedWith = outcome;
     if (run === undefined) return undefined;
-    run.overAt ??= event.at;
+    run.conclude(event);
     if (outcome === 'ok') {
       // A run that is undone and still succeeds has found the stored outcome of its request.
       if (fate !== 'open') return undefined;
@@ -395,8 +394,8 @@ class ModelChecker implements Checker {
     if ('mismatch' in judgement) return run.violation(event, judgement.mismatch);
     const { errors } = judgement.expectation;
     run.start.send?.request.allowed.set(thrown(outcome), event.index);
-    if (errors.includes(outcome) || run.attempt?.mayFailWith(outcome) === true) {
-      return run.attempt?.judge(event, outcome) ?? this.#wrongRequestId(event, run);
+    if (errors.includes(outcome) || run.attempt.mayFailWith(outcome)) {
+      return run.attempt.judge(event, outcome) ?? this.#wrongRequestId(event, run);
     }
     const expected = `${titleOf(run)} ${errors.length > 0 ? `fails with ${errors.join(' or ')}` : 'succeeds'}`;
     return run.violation(event, { expected, seen: `it fails with ${outcome}`, event: run.event });
@@ -405,7 +404,7 @@ class ModelChecker implements Checker {
   /** Code deduplicates its outside effects by `ctx.request`, so that must be equal in all runs for one purpose, and in no others. */
   #wrongRequestId(event: TraceEvent, run: Run): ViolationDetails | undefined {
     const { actor, request: given, entry } = run.begin;
-    const request = given !== null && run.mayBeRenamed ? firstIdOf(given) : given;
+    const request = given !== null && run.isNested ? firstIdOf(given) : given;
     const wrong = (expected: string): ViolationDetails =>
       run.violation(event, { expected: `ctx.request of ${titleOf(run)} ${expected}`, seen: `it is ${request}`, event: run.event });
     if (entry.is === 'onActivate' || entry.is === 'onDeactivate') return request === null ? undefined : wrong('is null');
@@ -427,16 +426,8 @@ function ofRecord(
 ): ViolationDetails | undefined {
   if (run === undefined) return undefined;
   const { attempt } = run;
-  if (attempt === undefined) {
-    if (body.type !== 'program.work') return undefined;
-    return run.violation(event, {
-      expected: `${body.actor} cannot record without strictCalls`,
-      seen: 'the function runs',
-      event: run.event,
-    });
-  }
   if (body.type === 'program.work') return attempt.works(event, body, run.start.token, storeTroubleMicros);
-  if (body.type === 'program.recorded') return run.hasEnded ? undefined : attempt.recorded(event, body, run.mayMeetDamage);
+  if (body.type === 'program.recorded') return run.concludedAt !== undefined ? undefined : attempt.recorded(event, body, run.mayMeetDamage);
   run.calls += 1;
   return void attempt.begins(event, `the record ${body.name}`, run.nextStep?.awaits);
 }

@@ -40,5 +40,5 @@ export function resolved(step: Step, held: readonly string[], repeats: number): 
   return step.uses === undefined ? step : withValue(step, held.slice(-step.uses));
 }
 
-/** With `strictCalls`, a call that has had no effect may get a new id, which ends with a counter. So do the calls that it makes. */
+/** A call that has had no effect may get a new id, which ends with a counter. So do the calls that it makes. */
 export const firstIdOf = (request: string): string => request.replaceAll(/(\/\d+)\.\d+(?=\/|$)/g, '$1');

@@ -12,8 +12,8 @@ import { asJson, asStored, build, codeIn, observed, shown, SKIPPED, STARTED, thr
 
 /** Of a client's call that names none. */
 export const DEADLINE_MICROS: Micros = limits.INVOCATION_MICROS_MAX;
-/** Calls and records of one run with `strictCalls`. */
-export const STRICT_CALLS_MAX = limits.JOURNALED_CALLS_MAX;
+/** Calls and records of one run that has an effect. */
+export const CALLS_MAX = limits.JOURNALED_CALLS_MAX;
 
 export const MISMATCH = 'idempotency-mismatch';
 export const CORRUPTED = 'corrupted';
@@ -95,8 +95,7 @@ export interface Execution {
   readonly hasResult: boolean;
   /** True for `onDeactivate`. */
   readonly storesOnlyChanges?: boolean;
-  /** These two are those of `program.begin`. */
-  readonly isStrict?: boolean;
+  /** See `program.begin`. */
   readonly repeats?: number;
   /** Of the reminder that it serves. */
   readonly failures?: number;
@@ -151,6 +150,10 @@ const RANGES: Readonly<Partial<Record<Source, RegExp>>> = {
   shuffle: /^"(?:abc|acb|bac|bca|cab|cba)"$/,
   bytes: /^\[\d+,\d+\]$/,
   fork: /^\d{1,3}$/,
+  'Date.now': /^-?\d+$/,
+  'new Date': /^-?\d+$/,
+  'Math.random': /^\d{1,3}$/,
+  randomUUID: /^"[\da-f-]{36}"$/,
 };
 
 function isPlain(value: unknown): boolean {
@@ -270,7 +273,6 @@ class Draft {
         return [...this.reminders].sort(([a], [b]) => byUtf8(a, b)).map(([name, reminder]) => listed(name, reminder));
       case 'call':
       case 'record': {
-        if (step.do === 'record' && this.#execution.isStrict !== true) reject('invalid-argument');
         const code = codeIn(seen[index] ?? '');
         return code === undefined ? null : reject(code);
       }

@@ -15,8 +15,8 @@ export type Entry =
 /** `run` and `send` are unique in a simulation. A run is one attempt of an operation or a hook. */
 export type ProgramEventBody =
   /**
-   * `by` is the run that calls, `client`, or `node` for the program of a node. The argument carries `name`, or else `send`. A caller with
-   * `strictCalls` gives a call the same `name` in each of its runs.
+   * `by` is the run that calls, `client`, or `node` for the program of a node. The argument carries `name`, or else `send`. An actor
+   * gives a call the same `name` in each of its runs.
    */
   | {
       readonly type: 'program.send';
@@ -35,8 +35,6 @@ export type ProgramEventBody =
       readonly request: string | null;
       readonly version: number;
       readonly entry: Entry;
-      /** The actor has `strictCalls`, from its type or its node. */
-      readonly isStrict?: true;
       /** How many runs have served the same request, due time or hook before. Absent for none. */
       readonly repeats?: number;
     }

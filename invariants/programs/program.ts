@@ -34,8 +34,10 @@ export type Call = {
 
 type ListOptions = { readonly limit?: number; readonly reverse?: true };
 
-/** The time and the methods of `ctx.random`. With `strictCalls`, they never make a repeat differ. */
-export const REPEATED_SOURCES = ['time', 'int', 'between', 'chance', 'pick', 'shuffle', 'bytes', 'fork'] as const;
+const PLAIN_SOURCES = ['Date.now', 'new Date', 'Math.random', 'randomUUID'] as const;
+export type PlainSource = (typeof PLAIN_SOURCES)[number];
+/** The time and the randomness of `ctx` and of ordinary JavaScript. They never make a repeat differ. */
+export const REPEATED_SOURCES = ['time', 'int', 'between', 'chance', 'pick', 'shuffle', 'bytes', 'fork', ...PLAIN_SOURCES] as const;
 /** The number of items in the state, the failures of the reminder, and a counter of runs outside of Kelpie. */
 export const CHANGING_SOURCES = ['state', 'failures', 'runs'] as const;
 export type Source = (typeof REPEATED_SOURCES)[number] | (typeof CHANGING_SOURCES)[number];

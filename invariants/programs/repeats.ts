@@ -1,13 +1,14 @@
 /**
- * The rule of `strictCalls` in docs/reference/kelpie-actors.md: a repeat gets every result and error that an earlier run has acted on, and fails
- * if it then calls something else. The model does not see the journal. It checks a repeat only against calls that an earlier run has provably made,
+ * How operations repeat, by docs/reference/kelpie-actors.md: a repeat gets every result and error that came before an effect of an earlier run, and
+ * fails if it then calls something else. The model does not see the journal. It checks a repeat only against calls that an earlier run has provably made,
  * and allows a mismatch only to a run that has read something else than another run, apart from what Kelpie promises to repeat.
  */
 import { violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
-import { CORRUPTED, isRetriable, MISMATCH, STRICT_CALLS_MAX } from './model.js';
+import { CORRUPTED, isRetriable, MISMATCH, CALLS_MAX } from './model.js';
 import { isRepeatedSource, type Program, type Step } from './program.js';
+import type { Entry } from './program-events.js';
 import { codeIn, shown, SKIPPED, STARTED, thrown } from './values.js';
 
 interface Outcome {
@@ -48,8 +49,8 @@ interface Binding {
 /** All runs for one request, due time or hook. */
 interface History {
   readonly serves: string;
-  /** In the work of a reminder, only an effect binds, with the calls before it. Later reads may see a change. */
-  readonly isForReminder: boolean;
+  /** Only a reminder may give up, by a run without any call. */
+  readonly mayGiveUp: boolean;
   readonly attempts: Attempt[];
   readonly bindings: Map<number, Binding>;
 }
@@ -58,7 +59,7 @@ const textOf = ({ seen, unsure, cause }: Outcome): string =>
   `${seen}${unsure ? ', indeterminate' : ''}${cause === undefined ? '' : `, caused by ${cause}`}`;
 const hasFailed = ({ seen }: Outcome): boolean => codeIn(seen) !== undefined;
 
-/** One run of an actor with `strictCalls`. */
+/** One run of an actor. */
 export class Attempt {
   readonly #history: History;
   readonly #event: number;
@@ -72,8 +73,8 @@ export class Attempt {
   #bindsOthers = true;
   /** The code with which the rule has rejected one of its calls. */
   #rejectedWith: string | undefined;
-  /** Kelpie knows that it is a repeat, and has not reported a skipped call yet. */
-  mustReportSkip = false;
+  /** Kelpie has not reported a skipped call yet. */
+  mustReportSkip = true;
 
   constructor(history: History, event: number, program: Program) {
     this.#history = history;
@@ -101,14 +102,14 @@ export class Attempt {
 
   /** The rule itself may fail this call with this code, and then fails the whole run. */
   rejects(act: Act, code: string): boolean {
-    if (!this.mayFailWith(code) || (code !== MISMATCH && act.number < STRICT_CALLS_MAX && this.#rejectedWith !== code)) return false;
+    if (!this.mayFailWith(code) || (code !== MISMATCH && act.number < CALLS_MAX && this.#rejectedWith !== code)) return false;
     this.#rejectedWith ??= code;
     return true;
   }
 
   /** Whether the rule may fail the run with this code, whatever its code does. */
   mayFailWith(code: string): boolean {
-    if (code === 'too-large') return this.#acts.length > STRICT_CALLS_MAX;
+    if (code === 'too-large') return this.#acts.length > CALLS_MAX;
     return code === MISMATCH && this.#history.attempts.some((other) => this.#differsFrom(other));
   }
 
@@ -118,14 +119,9 @@ export class Attempt {
     act.outcome = outcome.seen === 'undefined' ? { ...outcome, seen: 'null' } : outcome;
     if (act.awaits === undefined) act.knownSince = event.index;
     if (hasFailed(outcome)) return;
-    if (this.#history.isForReminder && this.#history.bindings.get(act.number)?.effectSince === undefined) return;
+    if (this.#history.bindings.get(act.number)?.effectSince === undefined) return;
     this.#bind(event, act);
     this.#bindEarlier(event, act);
-  }
-
-  /** The called actor runs its code for this very copy of the call, so the call was made. */
-  arrived(event: TraceEvent, act: Act): void {
-    if (!this.#history.isForReminder) this.#bindEarlier(event, act);
   }
 
   /** @param isThisCopy no other run has sent the same call. */
@@ -159,7 +155,6 @@ export class Attempt {
     }
     act.work = work;
     if (work.returns) act.returns = { token, event };
-    this.arrived(event, act);
     return undefined;
   }
 
@@ -183,12 +178,6 @@ export class Attempt {
     this.received(event, act, outcome);
     if (code === undefined) this.#bindOutcome(event, act);
     return violation;
-  }
-
-  /** The run has responded for good without a commit. Unless some run has had an effect, the next may begin from scratch. */
-  leavesNothing(): void {
-    const { bindings } = this.#history;
-    if ([...bindings.values()].every(({ effectSince }) => effectSince === undefined)) bindings.clear();
   }
 
   /** A hook that gives way keeps its calls by other means, and its next run may make others. */
@@ -218,7 +207,7 @@ export class Attempt {
         const expected = `fails with ${MISMATCH}, as does its run, since it is ${act.content} and was ${call.content}`;
         return this.#violation(event, act, expected, `it gets ${textOf(act.outcome)}, and ${ends}`, call.since);
       }
-      if (act.number >= STRICT_CALLS_MAX) return mustFail('too-large', `it makes more than ${STRICT_CALLS_MAX} calls`);
+      if (act.number >= CALLS_MAX) return mustFail('too-large', `it makes more than ${CALLS_MAX} calls`);
       if (stored !== undefined && textOf(stored) !== textOf(act.outcome)) {
         const expected = `gets ${textOf(stored)} again, since an earlier run has acted on that`;
         return this.#violation(event, act, expected, `it gets ${textOf(act.outcome)}`, stored.since);
@@ -229,12 +218,12 @@ export class Attempt {
     const omitted = [...bindings].find(
       ([number, { effectSince = this.#event }]) => number >= this.#acts.length && effectSince < this.#event,
     );
-    if (omitted !== undefined && this.#acts.length === 0 && this.mustReportSkip) {
+    const givesUp = this.#history.mayGiveUp && this.#acts.length === 0;
+    if (omitted !== undefined && givesUp && this.mustReportSkip) {
       const expected = `the run for ${serves} is reported, since it skips ${omitted[1].call.content}, which has had an effect`;
       return violationAt(event, expected, 'it succeeds in silence', undefined, [this.#event, omitted[1].effectSince]);
     }
-    // A run that has awaited no call rests on no earlier one.
-    if (this.#acts.every((act) => act.outcome === undefined)) return undefined;
+    if (givesUp) return undefined;
     return omitted && mustFail(MISMATCH, `it omits ${omitted[1].call.content}, which has had an effect`, omitted[1].effectSince);
   }
 
@@ -269,8 +258,12 @@ export class Attempt {
 export class Repeats {
   readonly #histories = new Map<string, History>();
 
-  begin(event: TraceEvent, serves: string, isForReminder: boolean, program: Program): Attempt {
-    const history = getOrInsert(this.#histories, serves, (): History => ({ serves, isForReminder, attempts: [], bindings: new Map() }));
+  begin(event: TraceEvent, serves: string, program: Program, entry: Entry['is']): Attempt {
+    const history = getOrInsert(
+      this.#histories,
+      serves,
+      (): History => ({ serves, mayGiveUp: entry === 'onReminder', attempts: [], bindings: new Map() }),
+    );
     const attempt = new Attempt(history, event.index, program);
     history.attempts.push(attempt);
     return attempt;

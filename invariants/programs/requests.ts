@@ -19,11 +19,7 @@ export interface Caller {
   /** Names the request, the due time or the hook that it serves. */
   readonly serves: string;
   readonly chain: readonly string[];
-  /** A reminder has begun its chain of calls. */
-  readonly isForReminder: boolean;
-  /** A caller in its chain has `strictCalls`, and so may give its request a new id. */
-  readonly mayBeRenamed: boolean;
-  readonly attempt: Attempt | undefined;
+  readonly attempt: Attempt;
   readonly nextStep: Step | undefined;
   calls: number;
 }
@@ -59,7 +55,7 @@ export interface Send {
   /** The error with which its sender must reject it. */
   readonly rejection: string | undefined;
   readonly caller: Caller | undefined;
-  /** Present if its caller has `strictCalls`. */
+  /** Present if an actor has sent it. */
   readonly act: Act | undefined;
   /** The sends with its name, oldest first. The called actor cannot tell them apart. */
   readonly copies: readonly Send[];
@@ -96,7 +92,7 @@ export class Requests {
     let act: Act | undefined;
     if (caller !== undefined && rejection === undefined) {
       const content = `${call.operation} of ${actor} with ${shown(argumentOf(call, carried))}`;
-      act = caller.attempt?.begins(event, content, caller.nextStep?.awaits);
+      act = caller.attempt.begins(event, content, caller.nextStep?.awaits);
       caller.calls += 1;
       name = `call ${caller.calls} of ${caller.serves}, to ${actor}`;
     }
@@ -162,7 +158,7 @@ export class Requests {
     if (code !== undefined) {
       if (isRetriable(code) && event.at < send.retriesUntil && !request.passedOn.has(code))
         return violation('is retried until its deadline');
-      // Code compensates for a certain rejection, so with `strictCalls` that also speaks for the copies of earlier runs.
+      // Code compensates for a certain rejection, so that also speaks for the copies of earlier runs.
       const certain = body.unsure ? [] : isRetriable(code) || send.caller === undefined ? [send] : copiesUpTo(send);
       for (const copy of certain) copy.certainError ??= { seen, event: event.index };
       return brokenCertainty(event, request);

@@ -16,7 +16,7 @@ import {
 } from './model.js';
 import { type Program, REMINDER_FAILURES_MAX, typeOf } from './program.js';
 import type { Entry, ProgramEventOf } from './program-events.js';
-import type { Attempt } from './repeats.js';
+import type { Attempt, Repeats } from './repeats.js';
 import type { Caller, Send } from './requests.js';
 import { shown, thrown } from './values.js';
 
@@ -49,12 +49,9 @@ export class Run implements Caller {
   readonly start: Start;
   readonly serves: string;
   readonly chain: readonly string[];
-  readonly isForReminder: boolean;
-  readonly mayBeRenamed: boolean;
   /** Without loops. */
   readonly program: Program;
-  /** Present if its actor has `strictCalls`. */
-  attempt: Attempt | undefined;
+  readonly attempt: Attempt;
   calls = 0;
   /** The reminders that were due when it set them, if it is `onActivate`. */
   readonly dueReminders = new Set<string>();
@@ -64,27 +61,38 @@ export class Run implements Caller {
   mayMeetDamage = false;
   /** Since when its `ctx` is invalid. */
   overAt: Micros | undefined;
+  /** Since when it gets no more results. It waits for the calls that its code has left open. */
+  concludedAt: Micros | undefined;
   readonly #steps: TraceEvent<ProgramEventOf<'program.step'>>[] = [];
 
-  constructor(event: TraceEvent, begin: ProgramEventOf<'program.begin'>, start: Start) {
+  constructor(event: TraceEvent, begin: ProgramEventOf<'program.begin'>, start: Start, repeats: Repeats) {
     this.begin = begin;
     this.event = event.index;
     this.beganMicros = event.at;
     this.start = start;
     const { actor, entry } = begin;
     this.chain = [...(start.send?.chain ?? []), actor];
-    this.isForReminder = entry.is === 'onReminder' || start.send?.caller?.isForReminder === true;
-    this.mayBeRenamed = start.send?.caller?.attempt !== undefined || start.send?.caller?.mayBeRenamed === true;
     this.program = unrolled(this.#program());
     this.serves =
       entry.is === 'onReminder'
         ? `the due time ${entry.dueMicros} of reminder ${entry.name} of ${actor}, set in ${this.#reminder(entry)?.origin}`
         : (start.send?.request.name ?? `${entry.is} of ${actor} with token ${start.token}`);
+    this.attempt = repeats.begin(event, this.serves, this.program, entry.is);
+  }
+
+  /** An actor has called it, and may give that call a new id. */
+  get isNested(): boolean {
+    return this.start.send?.caller !== undefined;
   }
 
   /** The step that comes next. */
   get nextStep(): Program[number] | undefined {
     return this.program[this.#steps.length];
+  }
+
+  conclude({ at }: TraceEvent): void {
+    this.overAt ??= at;
+    this.concludedAt ??= at;
   }
 
   stepEnded(event: TraceEvent): void {
@@ -101,7 +109,7 @@ export class Run implements Caller {
   judge(): Judgement {
     const wrongBegin = this.#wrongBegin();
     if (wrongBegin !== undefined) return { mismatch: { ...wrongBegin, event: this.event } };
-    const { actor, run, version, entry, isStrict = false, repeats = 0 } = this.begin;
+    const { actor, run, version, entry, repeats = 0 } = this.begin;
     const before = entry.is === 'onReminder' ? this.#afterFiring(entry) : this.start.before;
     const found = stateOf(before, version);
     const state = entry.is === 'onActivate' && typeOf(actor) === 'checked' ? afterSchema(found) : found;
@@ -113,7 +121,7 @@ export class Run implements Caller {
       dueReminders: this.dueReminders,
     };
     const failures = entry.is === 'onReminder' ? (this.#reminder(entry)?.failures ?? 0) : 0;
-    const expectation = execute(before, { actor, run, version, steps: this.program, state, seen, isStrict, repeats, failures, ...kind });
+    const expectation = execute(before, { actor, run, version, steps: this.program, state, seen, repeats, failures, ...kind });
     const at = this.#steps.findIndex(({ body }, index) => body.seen !== expectation.seen[index]);
     const step = this.#steps[at];
     if (step === undefined) return { expectation };

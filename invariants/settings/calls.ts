@@ -60,18 +60,6 @@ function callsOfOneActor(): On<number | undefined> {
   };
 }
 
-/** With those of earlier activations, whose code may still run. */
-function callsAtRefusal(): On<number | undefined> {
-  const calling = new Map<string, number>();
-  const add = (event: TraceEvent, actor: string, change: number): undefined =>
-    void calling.set(localKey(event, actor), (calling.get(localKey(event, actor)) ?? 0) + change);
-  return {
-    'call.start': ({ actor }, event) => add(event, actor, 1),
-    'call.end': ({ actor }, event) => add(event, actor, -1),
-    'call.refuse': ({ actor }, event) => calling.get(localKey(event, actor)) ?? 0,
-  };
-}
-
 /** `idle-timeout-respected` takes the time from the runtime's word. This takes it from the settings. */
 const idleActorsStay: Rule = {
   id: WAITS,
@@ -167,6 +155,7 @@ export const CALL_PROMISES = {
     ],
     atLeast: { checkedBy: 'calls-take-their-time' },
   },
+  finishMicros: { atMost: { checkedBy: 'work-succeeds' }, atLeast: { checkedBy: 'answers-fit-requests' } },
   idleMicros: { atMost: { checkedBy: 'idle-timeout-respected' }, atLeast: [idleActorsStay] },
   pendingPerActor: {
     atMost: [count(QUEUES, 'open calls of one actor', () => ofOpenCalls('request.accept', ofActor))],
@@ -187,7 +176,7 @@ export const CALL_PROMISES = {
   },
   callsInFlight: {
     atMost: [count(QUEUES, 'open calls from one actor', callsOfOneActor)],
-    atLeast: [count(undefined, 'open calls from an actor when it refuses another', callsAtRefusal)],
+    atLeast: { checkedBy: 'calls-take-their-time' },
   },
   drainMicros: {
     atMost: RETIRED,

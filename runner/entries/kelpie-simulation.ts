@@ -16,7 +16,6 @@ export type { ClientOperation, SimulatedClient } from '../../scenarios/user-acto
  * Throws UsageError for invalid options, such as no actors or no operations.
  * @example
  * export default kelpieSimulation('counts', {
- *   strictCalls: true,
  *   actors: [Counter],
  *   operations: { add: ({ actor }) => actor(Counter, 'c1').add() },
  * });

@@ -67,7 +67,6 @@ export async function connect(options: ConnectOptions): Promise<Client> {
  *   listen: { host: '127.0.0.1', port: 7000 },
  *   dataDirectory: './data',
  *   database: { kind: 'embedded', directory: './store' },
- *   strictCalls: true,
  * } as const;
  * const node = await startNode({ ...settings, actors: [Counter] });
  * await node.stop();

@@ -52,7 +52,6 @@ Example:
     "peers": { "n2": { "host": "127.0.0.1", "port": 7102 } },
     "dataDirectory": "n1",
     "database": { "kind": "embedded", "directory": "store" },
-    "strictCalls": true,
     "services": { "model": { "baseUrl": "http://127.0.0.1:8080/model" } }
   }
 

@@ -19,7 +19,6 @@ async function planFlush(ctx: Context<Usage>): Promise<void> {
 
 const UsageMeter = defineActor({
   name: 'usage',
-  strictCalls: true,
   state: (): Usage => ({ used: 0, waiting: 0, isFlushing: false, hasAlarm: false }),
   operations: {
     async use(ctx, units: number) {

@@ -1,9 +1,14 @@
-/** A saga: withdraw, deposit, and refund if the deposit is rejected. Accounts are frozen at times, and customers repeat their keys. */
+/** A saga: withdraw, deposit, and refund if the deposit is rejected. Accounts are frozen at times, and only some customers wait or repeat their keys. */
+import type { Micros } from '../../src/core/ports.js';
+import { SECOND } from '../../src/core/time.js';
 import { defineActor } from '../../src/kelpie/actor/define-actor.js';
 import { KelpieError } from '../../src/kelpie/values/errors.js';
 import { type Application, type Deployment, failureOf, type User } from './application.js';
 
 const OPENING = 100;
+const PATIENCE_MICROS: readonly Micros[] = [20_000, 60_000, SECOND, 30 * SECOND];
+
+type CallOptions = { readonly requestId: string; readonly deadlineMicros?: Micros };
 
 const Wallet = defineActor({
   name: 'wallet',
@@ -21,7 +26,6 @@ const Wallet = defineActor({
 const cashierOn = ({ random }: Deployment) =>
   defineActor({
     name: 'cashier',
-    strictCalls: true,
     state: () => null,
     operations: {
       async transfer(ctx, price: number) {
@@ -43,39 +47,31 @@ export const transfers: Application = {
   rule: 'the total of all wallets is constant',
   actors: (deployment) => [Wallet, cashierOn(deployment)],
   owner() {
-    /** The amounts of the orders that have not succeeded, by key. */
-    const open = new Map<string, number>();
-    /** Those of them whose last result was indeterminate. */
-    const unsure = new Map<string, number>();
-    const send = async ({ actor }: User, requestId: string, amount: number): Promise<void> => {
-      open.set(requestId, amount);
-      const failure = await failureOf(actor<ReturnType<typeof cashierOn>>('cashier', 'c').transfer(amount, { requestId }));
-      if (failure === undefined) open.delete(requestId);
-      if (failure?.unsure === true) unsure.set(requestId, amount);
-      else unsure.delete(requestId);
-    };
-    const repeatAll = async (user: User, orders = open): Promise<void> => {
-      for (const [key, amount] of [...orders]) await send(user, key, amount);
+    /** The amounts of the orders that have failed, and whose customers try again, by key. */
+    const repeated = new Map<string, number>();
+    const send = ({ actor }: User, amount: number, options: CallOptions): Promise<KelpieError | undefined> =>
+      failureOf(actor<ReturnType<typeof cashierOn>>('cashier', 'c').transfer(amount, options));
+    const totalOf = async ({ actor }: User): Promise<number> =>
+      (await actor(Wallet, 'ann').balance()) + (await actor(Wallet, 'ben').balance());
+    const repeatAll = async (user: User): Promise<void> => {
+      await user.actor(Wallet, 'ben').freeze(false);
+      for (const [requestId, amount] of repeated) await send(user, amount, { requestId });
     };
     return {
       async use(user) {
-        await user.actor(Wallet, 'ben').freeze(user.random.chance(1, 2));
-        await send(user, user.name, user.random.between(1, 30));
+        const { name: requestId, random } = user;
+        await user.actor(Wallet, 'ben').freeze(random.chance(1, 2));
+        const amount = random.between(1, 30);
+        const failure = await send(user, amount, { requestId, deadlineMicros: random.pick(PATIENCE_MICROS) });
+        if (failure !== undefined && random.chance(1, 2)) repeated.set(requestId, amount);
       },
-      async settle(user) {
-        await user.actor(Wallet, 'ben').freeze(false);
-        await repeatAll(user);
-      },
-      // A call is rejected for a while if a node has died during it.
-      async isAtRest(user) {
-        await repeatAll(user, unsure);
-        return unsure.size === 0;
-      },
+      settle: repeatAll,
+      // A transfer waits for a while if a node has died during it.
+      isAtRest: async (user) => (await totalOf(user)) === 2 * OPENING,
       async audit(user) {
         // A call that its customer gave up may have frozen the wallet again.
-        await user.actor(Wallet, 'ben').freeze(false);
         await repeatAll(user);
-        const total = (await user.actor(Wallet, 'ann').balance()) + (await user.actor(Wallet, 'ben').balance());
+        const total = await totalOf(user);
         return total === 2 * OPENING ? undefined : `${2 * OPENING} have become ${total}`;
       },
     };

@@ -13,6 +13,7 @@ const takingUnchecked =
       list: () => reminders.list(),
       changes: () => reminders.changes(),
       postpone: (due, error) => reminders.postpone(due, error),
+      detach: (due) => reminders.detach(due),
       async take(due) {
         isTaking = true;
         try {

@@ -112,6 +112,7 @@ export const composed: Scenario<KelpieParts> = {
   offers: OFFERS,
   aimsAt: ['service'],
   knobs: ALL_KNOBS,
+  ambient: 'adopt',
   rounds: [1, 1, 1, 2, 2, 2, 2, 3],
   chaosMicros: [3 * SECOND, 6 * SECOND, 12 * SECOND],
   convergenceMicros: CONVERGENCE_MICROS,

@@ -17,6 +17,7 @@ import { alarmType } from '../shared/workloads/alarm-actor.js';
 import { bankActors } from '../shared/workloads/bank.js';
 import { notebookActors } from '../shared/workloads/notebook-actors.js';
 import { type Cluster, clusterOf } from './cluster.js';
+import { replaceOrdinaryInputs } from '../shared/programs/plain-inputs.js';
 import { planOf } from './plan.js';
 import { settingsOf } from './settings.js';
 import { agentServices } from './workloads/agents.js';
@@ -34,7 +35,7 @@ function tapped(transport: Transport, { messageWatchers }: Cluster): Transport {
 }
 
 export async function serveComposed(given: Platform, stage: Stage<KelpieParts>): Promise<void> {
-  const { isShipped, strictness } = planOf(stage.workload);
+  const { isShipped } = planOf(stage.workload);
   const cluster = clusterOf(stage);
   const platform: Platform = {
     ...given,
@@ -49,13 +50,13 @@ export async function serveComposed(given: Platform, stage: Stage<KelpieParts>):
   const version = stage.rollout && (stage.isPrevious === true ? 1 : 2);
   const served = serveWatched(platform, stage, {
     config: settingsOf(given.node, planOf(stage.workload), stage.knobs),
-    strictCalls: strictness.node,
+    withInputs: replaceOrdinaryInputs(),
     stopMicrosMax: STOP_MICROS_MAX,
     actors: [
       ...bankActors,
       alarmType,
       ...notebookActors(platform.clock),
-      ...programActors(platform, stage.hosts, version, strictness),
+      ...programActors(platform, stage.hosts, version),
       ...applicationActors(platform, stage),
       ...agents.actors,
       ...sandboxes.actors,

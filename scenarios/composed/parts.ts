@@ -6,7 +6,6 @@ import type { GoalPredicate, Scenario, Stage } from '../../src/core/scenario.js'
 import type { Capability } from '../../src/core/seams.js';
 import type { KelpieParts } from '../../src/kelpie/parts.js';
 import type { ClientContext } from '../shared/builders/kelpie-system.js';
-import type { Strictness } from '../shared/programs/strictness.js';
 import type { Cluster, Roster } from './cluster.js';
 import type { Crowd } from './crowd.js';
 
@@ -15,7 +14,6 @@ export interface Sizes extends Crowd {
   readonly rounds: number;
   /** Of all chaos phases together. */
   readonly workMicros: Micros;
-  readonly strictness: Strictness;
 }
 
 export interface User extends ClientContext {

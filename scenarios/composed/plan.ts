@@ -2,7 +2,6 @@
 import type { Micros, Random } from '../../src/core/ports.js';
 import type { Operation, Workload } from '../../src/core/run.js';
 import { drawProvider } from '../agents/generated-agents.js';
-import { drawStrictness, type Strictness } from '../shared/programs/strictness.js';
 import { firstRoster, type Roster } from './cluster.js';
 import { drawCrowd } from './crowd.js';
 import type { Sizes, TroublePart, WorkloadPart } from './parts.js';
@@ -15,7 +14,6 @@ export type Plan = Workload &
   OwnSettings & {
     /** The nodes and clients have the settings of an unconfigured `kelpie-node`. */
     readonly isShipped: boolean;
-    readonly strictness: Strictness;
     /** The names of those that were picked. Only generating reads them: a run has the faults and acts that its case lists. */
     readonly troubles: readonly string[];
   };
@@ -38,8 +36,7 @@ function drawActs(random: Random, trouble: TroublePart, { nodes, clients, rounds
 export function drawPlan(random: Random, chaosMicros: Micros, rounds = 1): Plan {
   const nodes = random.fork('nodes').pick(NODES);
   const isShipped = random.fork('shipped').chance(1, 3);
-  const strictness = drawStrictness(random.fork('strictness'), isShipped);
-  const sizes = { nodes, ...drawCrowd(random.fork('crowd'), rounds), rounds, workMicros: rounds * chaosMicros, strictness };
+  const sizes = { nodes, ...drawCrowd(random.fork('crowd'), rounds), rounds, workMicros: rounds * chaosMicros };
   // Each part has a stream of its own, so that a new one leaves the others as they are.
   const rankOf = ({ name }: WorkloadPart): number => random.fork(`rank of ${name}`).int(2 ** 30);
   const workloads = WORKLOADS.toSorted((a, b) => rankOf(a) - rankOf(b)).slice(0, random.fork('workloads').pick(WORKLOADS_OF_SEED));
@@ -55,7 +52,6 @@ export function drawPlan(random: Random, chaosMicros: Micros, rounds = 1): Plan 
     ...(sizes.lateMicrosMax !== undefined && { lateMicrosMax: sizes.lateMicrosMax }),
     isShipped,
     ...(!isShipped && drawOwnSettings(random.fork('own settings'), nodes)),
-    strictness,
     troubles: troubles.map(({ name }) => name),
     applications: APPLICATIONS,
     ...drawProvider(random.fork('provider')),

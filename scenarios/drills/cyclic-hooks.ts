@@ -140,10 +140,10 @@ const otherCall: Step = async (rig) => {
   rig.expect('the effects of their first calls', Number(a) + Number(b), PRESENT + 1 + 2);
 };
 
-/** With `strictCalls`, the second run gets the time, the random values and the records of the first. */
+/** The second run gets the time, the random values and the records of the first. */
 const stamped: Step = async (rig) => {
   let mails = 0;
-  await rig.start(['n1'], { strictCalls: true });
+  await rig.start(['n1']);
   const count: Code = (ctx, place) => add(ctx, { ...place, argument: 1 });
   await enter(rig, { a: 'n1', b: 'n1' }, async (ctx) => {
     await rig.codes.call(ctx, cell('lobby'), count, ctx.random.int(1_000_000));
@@ -156,21 +156,19 @@ const stamped: Step = async (rig) => {
 };
 
 /** The second run leaves out two calls, so its last one has the number of the first run's call to the lobby. */
-const fewerCalls =
-  (strictCalls: boolean): Step =>
-  async (rig) => {
-    await rig.start(['n1'], { strictCalls });
-    const begun = new Set<string>();
-    await enter(rig, { a: 'n1', b: 'n1' }, async (ctx) => {
-      if (!begun.has(ctx.actor.id)) await Promise.all([1, 2].map(() => rig.codes.call(ctx, cell('doorman'), read)));
-      begun.add(ctx.actor.id);
-      await rig.codes.call(ctx, cell('lobby'), add);
-      await rig.codes.call(ctx, otherOf(ctx), add);
-      await rig.codes.call(ctx, cell('lobby'), add, 10);
-    });
-    await leave(rig, ['n1']);
-    rig.expect('the effects of hooks that leave out a call', await statesOf(rig, ['a', 'b', 'lobby']), [1, 1, 22]);
-  };
+const fewerCalls: Step = async (rig) => {
+  await rig.start(['n1']);
+  const begun = new Set<string>();
+  await enter(rig, { a: 'n1', b: 'n1' }, async (ctx) => {
+    if (!begun.has(ctx.actor.id)) await Promise.all([1, 2].map(() => rig.codes.call(ctx, cell('doorman'), read)));
+    begun.add(ctx.actor.id);
+    await rig.codes.call(ctx, cell('lobby'), add);
+    await rig.codes.call(ctx, otherOf(ctx), add);
+    await rig.codes.call(ctx, cell('lobby'), add, 10);
+  });
+  await leave(rig, ['n1']);
+  rig.expect('the effects of hooks that leave out a call', await statesOf(rig, ['a', 'b', 'lobby']), [1, 1, 22]);
+};
 
 /** Starts an operation that keeps a room busy, and then calls the player. */
 function callLater(rig: Rig, room: string, afterMicros: Micros): Promise<Json> {
@@ -295,8 +293,7 @@ export const cyclicHooks = drill({
     operation,
     otherCall,
     stamped,
-    fewerCalls: fewerCalls(false),
-    fewerStrictCalls: fewerCalls(true),
+    fewerCalls,
     threeRuns,
     twoCalls,
     busyWhileStopping,

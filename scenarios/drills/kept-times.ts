@@ -2,12 +2,12 @@
 import type { Micros, NodeId, Platform } from '../../src/core/ports.js';
 import { SECOND } from '../../src/core/time.js';
 import { Reminders } from '../../src/kelpie/reminders/reminders.js';
-import { KEPT_FACTOR } from '../../src/kelpie/repeats/call-rule.js';
+import { KEPT_FACTOR } from '../../src/kelpie/repeats/stored-journal.js';
 import { ActorKeys, expiryKeys, repeatPrefixes } from '../../src/kelpie/storage/keys.js';
 import { KelpieError } from '../../src/kelpie/values/errors.js';
 import type { Json } from '../../src/kelpie/values/json.js';
 import { CORRECTION_ONE_IN, EXPIRY_PASSES, SILENT_POLLS } from '../../src/kelpie/tuning.js';
-import { add, cell, type Code, read, strictCell } from './rig/cells.js';
+import { add, cell, type Code, read } from './rig/cells.js';
 import { breaking, drill, type Step } from './rig/drill.js';
 import { CONFIG, MOMENT_MICROS, type NodePlan, type Rig } from './rig/rig.js';
 import { numbered } from '../shared/workloads/draw-operations.js';
@@ -239,15 +239,15 @@ const journals: Step = async (rig) => {
     await rig.codes.call(ctx, cell(`called-by-${ctx.actor.id}`), add);
     throw new KelpieError('invalid-argument', 'the run fails after its call');
   };
-  const callers = [cell('a'), cell('b'), strictCell('c')];
+  const callers = [cell('a'), cell('b'), cell('c')];
   await Promise.all(callers.map((actor) => rig.call(actor, failAfterCall, { requestId: 'r' })));
   await rig.call(cell('d'), (ctx) => ctx.reminders.set('r', { afterMicros: 0, payload: rig.codes.payload(failAfterCall) }));
-  // A journal has a header and an entry.
-  const stored = async (): Promise<number> => (await rig.store.keys(repeatPrefixes.JOURNALS)).length / 2;
+  // A journal has a header, an entry and a receipt.
+  const stored = async (): Promise<number> => (await rig.store.keys(repeatPrefixes.JOURNALS)).length / 3;
   await rig.sleep(MOMENT_MICROS);
   rig.expect('the journals of failed requests', await stored(), callers.length);
   await rig.sleep(KEPT_FACTOR * keptMicros - 2 * MOMENT_MICROS);
-  rig.expect('those that are left, just before the strict one may expire', await stored(), 1);
+  rig.expect('those that are left, just before they may expire', await stored(), callers.length);
   await rig.sleep(EXPIRY_LATE_MICROS + SECOND);
   rig.expect('those that are left after that', await stored(), 0);
   rig.expect('the effects of a reminder that keeps failing', await rig.call(cell('called-by-d'), read), 1);

@@ -10,7 +10,7 @@ import { Migrations } from '../../src/kelpie/migration/migrations.js';
 import { Reminders } from '../../src/kelpie/reminders/reminders.js';
 import type { KelpieConfig } from '../../src/kelpie/settings/config.js';
 import { REFRESH_ROUNDS } from '../../src/kelpie/tuning.js';
-import { add, cell, type Code, nodeOf, read, RUN, strictCell } from './rig/cells.js';
+import { add, cell, type Code, nodeOf, read, RUN } from './rig/cells.js';
 import { drill, type Step } from './rig/drill.js';
 import { CONFIG, MOMENT_MICROS, type NodePlan, type Rig } from './rig/rig.js';
 import { numbered } from '../shared/workloads/draw-operations.js';
@@ -66,12 +66,10 @@ const calls: Step = async (rig) => {
     (code: Code): Code =>
     (ctx) =>
       rig.codes.call(ctx, a, code);
-  await Promise.all([rig.call(cell('b'), read), rig.call(strictCell('b'), read)]);
-  await price('a nested read', [0, 2], () => rig.call(cell('b'), nested(read)));
-  await price('a nested write', [1, 2], () => rig.call(cell('b'), nested(add)));
-  await price('a write with strictCalls and without a call', [1, 2], () => rig.call(strictCell('b'), add));
-  await price('a nested read with strictCalls: lookup, journal and its deletion', [3, 2], () => rig.call(strictCell('b'), nested(read)));
-  await price('a nested write with strictCalls: lookup, journal and two commits', [4, 2], () => rig.call(strictCell('b'), nested(add)));
+  await rig.call(cell('b'), read);
+  await price('a first nested read: lookup, journal and commit', [3, 2], () => rig.call(cell('b'), nested(read)));
+  await price('a nested read of an operation that has only read', [0, 2], () => rig.call(cell('b'), nested(read)));
+  await price('a nested write: lookup, journal and two commits', [4, 2], () => rig.call(cell('b'), nested(add)));
   await price('a move, with a read of the nodes', [4, 8], () => rig.client.migrate(a, 'n2'));
   await price('the first write with an id after it', [2, 0], () => rig.attempt('n2', a, add, { requestId: 's' }));
   await price('the release of two actors', [2, 0], () => rig.deactivate('n1'));

@@ -6,7 +6,7 @@ import { Reminders } from '../../src/kelpie/reminders/reminders.js';
 import type { Json } from '../../src/kelpie/values/json.js';
 import { RETRY_PAUSE } from '../../src/kelpie/tuning.js';
 import { LOWEST_CAPACITIES } from '../shared/builders/capacity-knobs.js';
-import { add, cell, type Code, named, nodeOf, read, strictCell } from './rig/cells.js';
+import { add, cell, type Code, named, nodeOf, read } from './rig/cells.js';
 import { breaking, drill, LOSES_LEASES, type Step } from './rig/drill.js';
 import { CONFIG, MOMENT_MICROS, type NodePlan, outcomeOf, settled } from './rig/rig.js';
 import { STATE_STEPS } from './reached-limits/actor-states.js';
@@ -113,9 +113,8 @@ const calls: Step = breaking({ ...LOSES_LEASES, 'errors-tell-the-truth': 'a node
     await rig.call(actor, inARow, { argument }),
     await rig.call(cell(`counter-of-${actor.id}`), read),
   ];
-  rig.expect('the most strict calls', await outcomeAndEffects(strictCell('a'), journaledCalls), [null, journaledCalls]);
-  rig.expect('one more', await outcomeAndEffects(strictCell('b'), journaledCalls + 1), ['unknown too-large', journaledCalls]);
-  rig.expect('as many without strictCalls', await outcomeAndEffects(cell('c'), journaledCalls + 1), [null, journaledCalls + 1]);
+  rig.expect('the most calls', await outcomeAndEffects(cell('a'), journaledCalls), [null, journaledCalls]);
+  rig.expect('one more', await outcomeAndEffects(cell('b'), journaledCalls + 1), ['unknown too-large', journaledCalls]);
   const nested: Code = (ctx, { argument }) =>
     argument === 0 ? 'deepest' : settled(() => rig.codes.call(ctx, cell(`depth-${Number(argument)}`), nested, Number(argument) - 1));
   const depths = [

@@ -6,57 +6,55 @@ import { SECOND } from '../../src/core/time.js';
 import { repeatPrefixes } from '../../src/kelpie/storage/keys.js';
 import type { ActorRef } from '../../src/kelpie/values/ids.js';
 import type { Json } from '../../src/kelpie/values/json.js';
-import { add, type CellContext, type Code, read, RUN } from './rig/cells.js';
+import { add, type CellContext, type Code, read } from './rig/cells.js';
 import { breaking, drill, LOSES_LEASES, type Step } from './rig/drill.js';
 import { MOMENT_MICROS, settled } from './rig/rig.js';
 import { BINDING_STEPS } from './repeated-calls/bindings.js';
-import { CHOICE_STEPS } from './repeated-calls/choice.js';
 import { COMPENSATION_STEPS } from './repeated-calls/compensations.js';
 import { RECORD_STEPS } from './repeated-calls/recorded.js';
 import { REMINDER_STEPS } from './repeated-calls/reminders.js';
-import { CALLEE, CALLER, INTERRUPTIONS, MISMATCH, Setting, thenFailing } from './repeated-calls/setting.js';
+import { CALLER, INTERRUPTIONS, MISMATCH, Setting, thenFailing } from './repeated-calls/setting.js';
 
 const CALLS = 3;
 
-const interrupted = (isStrict: boolean): Step =>
-  breaking(LOSES_LEASES, async (rig) => {
-    const setting = await new Setting(rig).start();
-    for (const [name, interrupt] of rig.random.shuffle(Object.entries(INTERRUPTIONS))) {
-      const { caller, a } = await setting.next(isStrict);
-      const aimedAt = rig.random.between(1, CALLS);
-      let isAhead = true;
-      // A long result is stored apart from its entry.
-      const padded: Code = (ctx, place) => [add(ctx, place), 'x'.repeat(Number(ctx.state) === 2 ? 1_000 : 0)];
-      const code: Code = async (ctx, place) => {
-        const results = [];
-        for (let nth = 0; nth <= CALLS; nth++) {
-          if (nth === aimedAt && isAhead) {
-            isAhead = false;
-            interrupt(setting);
-          }
-          if (nth < CALLS) results.push(((await rig.codes.call(ctx, a, padded)) as readonly Json[])[0] ?? null);
+const interrupted: Step = breaking(LOSES_LEASES, async (rig) => {
+  const setting = await new Setting(rig).start();
+  for (const [name, interrupt] of rig.random.shuffle(Object.entries(INTERRUPTIONS))) {
+    const { caller, a } = await setting.next();
+    const aimedAt = rig.random.between(1, CALLS);
+    let isAhead = true;
+    // A long result is stored apart from its entry.
+    const padded: Code = (ctx, place) => [add(ctx, place), 'x'.repeat(Number(ctx.state) === 2 ? 1_000 : 0)];
+    const code: Code = async (ctx, place) => {
+      const results = [];
+      for (let nth = 0; nth <= CALLS; nth++) {
+        if (nth === aimedAt && isAhead) {
+          isAhead = false;
+          interrupt(setting);
         }
-        return [add(ctx, place), results];
-      };
-      const outcome = await rig.call(caller, code, rig.random.chance(1, 2) ? { requestId: 'r' } : {});
-      await rig.sleep(MOMENT_MICROS);
-      rig.expect(
-        [`an operation and its effects after ${name}`, `at call ${aimedAt}`],
-        [outcome, await setting.totals(caller, a)],
-        [
-          [1, [1, 2, 3]],
-          [1, CALLS],
-        ],
-      );
-      rig.store.onCommit = undefined;
-    }
-    rig.expect('the calls that are reported as different', setting.mismatches(0), []);
-    rig.expect('the journals that are left', (await rig.store.keys(repeatPrefixes.JOURNALS)).length, 0);
-  });
+        if (nth < CALLS) results.push(((await rig.codes.call(ctx, a, padded)) as readonly Json[])[0] ?? null);
+      }
+      return [add(ctx, place), results];
+    };
+    const outcome = await rig.call(caller, code, rig.random.chance(1, 2) ? { requestId: 'r' } : {});
+    await rig.sleep(MOMENT_MICROS);
+    rig.expect(
+      [`an operation and its effects after ${name}`, `at call ${aimedAt}`],
+      [outcome, await setting.totals(caller, a)],
+      [
+        [1, [1, 2, 3]],
+        [1, CALLS],
+      ],
+    );
+    rig.store.onCommit = undefined;
+  }
+  rig.expect('the calls that are reported as different', setting.mismatches(0), []);
+  rig.expect('the journals that are left', (await rig.store.keys(repeatPrefixes.JOURNALS)).length, 0);
+});
 
 type Path = (call: (target: ActorRef, code?: Code, argument?: Json) => Promise<Json>, a: ActorRef, b: ActorRef) => Promise<unknown>;
 
-/** The second run, after a first that has added 1 to `a` twice. Then how it differs, and the totals if it is not rejected. */
+/** The second run, after a first that has added 1 to `a` twice. Then how it differs, and the totals. */
 const PATHS: readonly (readonly [Path, readonly string[], readonly number[]])[] = [
   [(call, a) => call(a).then(() => call(a)), [], [2, 0]],
   [
@@ -67,74 +65,50 @@ const PATHS: readonly (readonly [Path, readonly string[], readonly number[]])[] 
     [],
     [2, 1],
   ],
-  [(call, a, b) => call(a).then(() => call(b)), ['replaced'], [2, 1]],
+  [(call, a, b) => call(a).then(() => call(b)), ['replaced'], [2, 0]],
   [(call, a) => call(a).then(() => call(a, add, 5)), ['changed'], [2, 0]],
   [(call, a) => call(a), ['omitted'], [2, 0]],
-  [() => Promise.resolve(), ['skipped'], [2, 0]],
+  [() => Promise.resolve(), ['omitted'], [2, 0]],
 ];
 
-const diverging =
-  (isStrict: boolean): Step =>
-  async (rig) => {
-    const setting = await new Setting(rig).start();
-    const callOf =
-      (ctx: CellContext): Parameters<Path>[0] =>
-      (target, code = add, argument = null) =>
-        rig.codes.call(ctx, target, code, argument);
-    for (const [path, mismatches, totals] of PATHS) {
-      const { caller, a, b } = await setting.next(isStrict);
-      const sinceMicros = rig.now;
-      const first = thenFailing((ctx) => callOf(ctx)(a).then(() => callOf(ctx)(a)));
-      rig.expect('a run that throws after its calls', await setting.send(caller, first), 'error invalid-argument');
-      await setting.forget();
-      // Code that catches the rejection must not get past it.
-      const outcome = await setting.send(caller, (ctx) =>
-        path(callOf(ctx), a, b).then(
-          () => null,
-          () => null,
-        ),
-      );
-      const isRejected = isStrict && mismatches.some((how) => how !== 'skipped');
-      const expected = [isRejected ? MISMATCH : null, mismatches, isRejected ? [2, 0] : totals];
-      rig.expect(
-        'the next run, its reported differences, and the totals',
-        [outcome, setting.mismatches(sinceMicros), await setting.totals(a, b)],
-        expected,
-      );
-    }
-    if (isStrict) return;
-    const { caller, a, b } = await setting.next(false);
+const diverging: Step = async (rig) => {
+  const setting = await new Setting(rig).start();
+  const callOf =
+    (ctx: CellContext): Parameters<Path>[0] =>
+    (target, code = add, argument = null) =>
+      rig.codes.call(ctx, target, code, argument);
+  for (const [path, mismatches, totals] of PATHS) {
+    const { caller, a, b } = await setting.next();
     const sinceMicros = rig.now;
-    await setting.send(
-      caller,
-      thenFailing((ctx) => callOf(ctx)(a, read).then(() => callOf(ctx)(a))),
-    );
+    const first = thenFailing((ctx) => callOf(ctx)(a).then(() => callOf(ctx)(a)));
+    rig.expect('a run that throws after its calls', await setting.send(caller, first), 'error invalid-argument');
     await setting.forget();
-    await setting.send(caller, (ctx) => callOf(ctx)(b, read).then(() => callOf(ctx)(a)));
-    rig.expect('the differences of a run that reads another actor', setting.mismatches(sinceMicros), []);
-  };
+    // Code that catches the rejection must not get past it.
+    const outcome = await setting.send(caller, (ctx) =>
+      path(callOf(ctx), a, b).then(
+        () => null,
+        () => null,
+      ),
+    );
+    const expected = [mismatches.length > 0 ? MISMATCH : null, mismatches, totals];
+    rig.expect(
+      'the next run, its reported differences, and the totals',
+      [outcome, setting.mismatches(sinceMicros), await setting.totals(a, b)],
+      expected,
+    );
+  }
+};
 
 const uncertain: Step = async (rig) => {
   const setting = await new Setting(rig, { config: { invocationMicros: SECOND } }).start();
-  for (const isStrict of [false, true]) {
-    const { caller, a } = await setting.next(isStrict);
-    const late: Code = (ctx, { clock }) => rig.codes.call(ctx, a, add).then(() => clock.sleep(SECOND));
-    rig.expect('a timeout after a call', await setting.send(caller, late), 'unknown timeout');
-    await setting.forget();
-    // The call has its result, so no failure to reach that says that it had no effect.
-    rig.wires.drops = ({ to }) => to === CALLEE;
-    const cutOff: Code = (ctx) => settled(() => ctx.call(a, RUN, rig.codes.payload(add), { timeoutMicros: 1 }));
-    rig.expect('the same call without time for it', await setting.send(caller, cutOff), isStrict ? 1 : 'unknown timeout');
-    rig.wires.drops = undefined;
-  }
-  const { caller, a } = await setting.next(true);
+  const { caller, a } = await setting.next();
   await rig.attempt(CALLER, caller, read);
   const withoutStore: Code = (ctx) => {
     rig.store.cutOff.add(CALLER);
     return settled(() => rig.codes.call(ctx, a, add)).finally(() => rig.store.cutOff.clear());
   };
   rig.expect(
-    'a strict call that cannot be stored, and its effects',
+    'a call that cannot be stored at first, and its effects',
     [await setting.send(caller, withoutStore), await setting.totals(a)],
     ['unknown store-unavailable', [0]],
   );
@@ -144,13 +118,10 @@ export const repeatedCalls = drill({
   id: 'repeated-calls',
   summary: 'Kills, lost responses and errors are aimed at calls between actors, whose repeats take the same path or another',
   steps: {
-    interrupted: interrupted(false),
-    'interrupted, strict': interrupted(true),
-    diverging: diverging(false),
-    'diverging, strict': diverging(true),
+    interrupted,
+    diverging,
     uncertain,
     ...BINDING_STEPS,
-    ...CHOICE_STEPS,
     ...COMPENSATION_STEPS,
     ...RECORD_STEPS,
     ...REMINDER_STEPS,

@@ -20,7 +20,6 @@ test.each([
   const operations = { cancel: ({ actor }) => actor(Order, 'o').cancel() };
   const scenario = kelpieSimulation('orders', {
     actors: [Order],
-    strictCalls: true,
     failsOnCallMismatch,
     faults: 'none',
     operations,

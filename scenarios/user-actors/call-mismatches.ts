@@ -6,7 +6,7 @@ import { MISMATCH_REMEDY, mismatchText } from '../../src/kelpie/events/repeat-ev
 import { parseActorKey } from '../../src/kelpie/values/ids.js';
 
 const CHECK = 'repeats-make-the-same-calls';
-const SKIP_REMEDY = 'commit the intent with a reminder, and do the work there, so that no other operation can make a repeat skip it';
+const SKIP_REMEDY = 'let no other operation change the state on which a failed reminder depends';
 
 /** @param counting the actors that run a reminder which has read how often it has failed. Returning without a call is how one gives up. */
 export const judgingMismatches = (

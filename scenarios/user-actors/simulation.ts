@@ -19,6 +19,8 @@ import type { Scenario as UserScenario } from '../../src/core/user-scenario.js';
 import { auditDatabase } from '../shared/audit/audit.js';
 import { BUGGIFY_POINTS } from '../../src/kelpie/buggify.js';
 import { type Calls, callsThrough } from '../../src/kelpie/calls/calls.js';
+import { wrongStrictCalls } from '../../src/kelpie/actor/strict-calls-option.js';
+import { replaceOrdinaryInputs } from '../../src/kelpie/hosting/ordinary-inputs.js';
 import { clusterServices } from '../../src/kelpie/cluster-services.js';
 import type { CallResult, KelpieClient } from '../../src/kelpie/calls/client.js';
 import { KelpieError } from '../../src/kelpie/values/errors.js';
@@ -124,6 +126,8 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
   checkShape(`simulation '${name}'`, options, OPTIONS);
   checkFaults(`simulation '${name}'`, options.faults);
   checkValues(name, options);
+  const wrong = wrongStrictCalls(options, `simulation '${name}'`);
+  if (wrong !== undefined) throw new UsageError(wrong);
   const sizes: Sizes = { nodes: options.nodes, clients: options.clients, operations: Object.keys(options.operations) };
   const runs = new Attached<object, Promise<SharedRun>>();
   const sharedBy = (stage: Stage<ActorSimulationParts>): Promise<SharedRun> => {
@@ -155,8 +159,7 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
     sentences: SENTENCES,
     ...(options.faults === undefined ? {} : { faults: options.faults }),
     chaosMicros: KELPIE_CHAOS_MICROS,
-    // With a lower limit than that of real nodes, an operation that makes several calls at once could never succeed.
-    knobs: { ...KELPIE_KNOBS, callsInFlight: { ...KELPIE_KNOBS.callsInFlight, isFixed: true } },
+    knobs: KELPIE_KNOBS,
     buggify: BUGGIFY_POINTS,
     variants: KELPIE_VARIANTS,
     parts: { kelpie: correctParts, program: () => options as unknown as Program },
@@ -174,7 +177,7 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
     small: () => smallActorWorkload(sizes),
     budget: kelpieBudget,
     async serve(platform, stage) {
-      const { actors, previousActors = actors, strictCalls } = await stage.parts.program();
+      const { actors, previousActors = actors } = await stage.parts.program();
       const served = stage.isPrevious === true ? previousActors : actors.map((type) => migrationsIn(stage.hosts).watched(type));
       const { kelpie } = stage.parts;
       const report = unseenErrors((caveat) => stage.caveat(caveat));
@@ -186,7 +189,7 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
         {
           actors: watchedActors(served, [...actors, ...previousActors], watch),
           services: clusterServices(serverIds(stage.workload)),
-          strictCalls,
+          withInputs: replaceOrdinaryInputs(),
         },
       );
     },

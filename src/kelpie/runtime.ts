@@ -10,6 +10,8 @@ import type { Emitter } from './emitter.js';
 import type { TaskLane } from './primitives/lane.js';
 import type { LeaseJudge } from './ownership/lease-judge.js';
 import type { ReminderClock } from './reminders/reminder-clock.js';
+import type { KnownReads } from './repeats/known-reads.js';
+import type { WithInputs } from './repeats/recorded-inputs.js';
 import type { TermStamps } from './ownership/term-stamps.js';
 import type { Capacities } from './settings/capacities.js';
 
@@ -36,8 +38,8 @@ export interface Runtime<Parts = unknown> {
   readonly reminderClock: ReminderClock;
   readonly node: NodeId;
   readonly home?: Home | undefined;
-  /** The rule for types of actors that choose none. */
-  readonly strictCalls?: boolean | undefined;
+  readonly knownReads: KnownReads;
+  readonly withInputs: WithInputs;
   /** The namespaces of the actors that this node serves. */
   readonly namespaces: readonly string[];
   /** Number of this registration under the node's name, from 1; 0 until the node is registered. Stored as `life`. */

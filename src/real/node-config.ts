@@ -104,8 +104,10 @@ const nodeConfig = z
     waitingBytesMax: z.int().min(1_000_000).optional(),
     /** Memory for active actors, by an estimate of their states. By default half of the heap's limit. */
     actorBytesMax: z.int().min(1_000_000).optional(),
-    /** An operation that runs again gets the results and errors that it has acted on, and fails if it then calls something else. Recommended. */
-    strictCalls: z.boolean().optional(),
+    /** Deprecated. It changes nothing. */
+    strictCalls: z
+      .literal(true, 'every operation now follows one rule, so remove this field; see "Upgrading from 0.10.0" in the changelog')
+      .optional(),
   })
   .refine(({ secretFile, secretFromEnvironment }) => secretFile === undefined || secretFromEnvironment === undefined, {
     path: ['secretFromEnvironment'],

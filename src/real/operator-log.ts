@@ -81,17 +81,30 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice | undefined>> 
     level: 'warn',
     text: `onEnd of ${String(actor)} failed (${String(why)}) and does not run again; check that it has freed its resources`,
   }),
-  'call.mismatch': ({ actor, target, operation, how, isRejected }) => ({
+  'call.mismatch': ({ actor, target, operation, how }) => ({
     level: 'warn',
     topic: `mismatch ${String(actor).split(':')[0]} ${String(target).split(':')[0]} ${String(how)}`,
     text:
       how === 'skipped'
-        ? `${String(actor)} ran again and succeeded without its earlier call of ${String(operation)} of ${String(target)}, which may have taken effect; check that effect, and commit the intent with a reminder before such work`
-        : `${String(actor)} ran again and has ${String(how)} its call of ${String(operation)} of ${String(target)}, so ${isRejected === true ? 'it fails' : 'an effect may be lost or doubled'}; make the same calls in every run${isRejected === true ? '' : ', and set strictCalls on the node to enforce that'}`,
+        ? `a reminder of ${String(actor)} has given up without its earlier call of ${String(operation)} of ${String(target)}, which may have taken effect; check that effect`
+        : `${String(actor)} ran again and has ${String(how)} its call of ${String(operation)} of ${String(target)}, so it fails; make the same calls in every run`,
   }),
-  'call.unchecked': ({ actor, target }) => ({
+  'operation.interrupt': ({ actor, operation, code: why }) => ({
     level: 'warn',
-    text: `${String(actor)} calls ${String(target)} without strictCalls, so an operation that runs again may lose or double an effect; set strictCalls in the configuration of the node to true, or to false to accept that`,
+    topic: `interrupt ${String(actor).split(':')[0]} ${String(operation)}`,
+    text: `${String(operation)} of ${String(actor)} was interrupted after a possible effect (${String(why)}), and runs again before other calls`,
+  }),
+  'operation.finish': ({ actor, operation, outcome }) => ({
+    level: outcome === 'ok' ? 'info' : 'warn',
+    text: `the interrupted ${String(operation)} of ${String(actor)} has ${outcome === 'ok' ? 'succeeded' : `ended with the error ${String(outcome)}`}`,
+  }),
+  'operation.stall': ({ actor, operation, code: why, effects }) => ({
+    level: 'error',
+    text: `${String(operation)} of ${String(actor)} has stalled after ${String(effects)} possible effects (${String(why)}); list the stalled operations, and retry or drop it`,
+  }),
+  'operation.drop': ({ actor, operation }) => ({
+    level: 'info',
+    text: `the stalled ${String(operation)} of ${String(actor)} was dropped, and its effects stay`,
   }),
   'invoke.overrun': ({ actor, waitedMicros }) => ({
     level: 'warn',
@@ -149,10 +162,6 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice | undefined>> 
   'reminder.fail': ({ actor, name, code: why, failures }) => ({
     level: 'warn',
     text: `reminder ${String(name)} of ${String(actor)} failed ${String(failures)} times (${String(why)}) and runs again after a pause`,
-  }),
-  'reminder.give-up': ({ actor, name, code: why }) => ({
-    level: 'error',
-    text: `a due time of reminder ${String(name)} of ${String(actor)} can only fail again (${String(why)}), so its next period takes its place; check what its calls have left`,
   }),
   'sandbox.refuse': ({ actor, reason }) => ({
     level: 'warn',

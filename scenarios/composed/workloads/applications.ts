@@ -1,4 +1,4 @@
-/** Ordinary applications, which only the rules of their owners judge. They use `strictCalls` and `ctx.record`. */
+/** Ordinary applications, which only the rules of their owners judge. */
 import type { Micros } from '../../../src/core/ports.js';
 import { SECOND } from '../../../src/core/time.js';
 import { ApplicationClient, drawVisits, type Visit } from '../../applications/application-client.js';

@@ -15,14 +15,13 @@ export const programs: WorkloadPart<ProgramOperation> = {
   name: 'generated actors',
   kinds: PROGRAM_KINDS,
   optionsFor: (operations) => optionsForBulk({ operations }),
-  draw: (random, { nodes, clients, rounds, workMicros, strictness, work }) =>
+  draw: (random, { nodes, clients, rounds, workMicros, work }) =>
     drawProgramOperations(random, {
       nodes,
       clients: Array.from({ length: clients }, (_, before) => before + 1),
       chaosMicros: workMicros,
       operations: 12 * rounds * Math.min(work, WORK_MAX),
       features: { limits: 'never' },
-      strictness,
     }),
   // A client does not wait for a response before its next call, or one actor that hangs would end the workload.
   async perform(user, operations) {

@@ -1,4 +1,4 @@
-/** What a repeat under `strictCalls` gets again: the time and randomness of `ctx`, long results and errors, the order of parallel calls, and the results of `ctx.record`. */
+/** What a repeat gets again: the time and randomness of `ctx`, long results and errors, the order of parallel calls, and the results of `ctx.record`. */
 import { SECOND } from '../../../src/core/time.js';
 import { repeatPrefixes } from '../../../src/kelpie/storage/keys.js';
 import { KelpieError } from '../../../src/kelpie/values/errors.js';
@@ -16,7 +16,7 @@ const count: Code = (ctx, place) => add(ctx, { ...place, argument: 1 });
 const stamped: Step = breaking(LOSES_LEASES, async (rig) => {
   const setting = await new Setting(rig).start();
   for (const [name, interrupt] of Object.entries(INTERRUPTIONS)) {
-    const { caller, a, b } = await setting.next(true);
+    const { caller, a, b } = await setting.next();
     let isAhead = true;
     const keep: Code = (ctx, { argument }) => void (ctx.state = [ctx.state ?? null, argument]);
     const code: Code = async (ctx) => {
@@ -51,39 +51,10 @@ const stamped: Step = breaking(LOSES_LEASES, async (rig) => {
   rig.expect('the calls that are reported as different', setting.mismatches(0), []);
 });
 
-/** A later time takes a repeat past its calls, or gives another argument to an actor that has failed after a call of its own. */
-const later: Step = async (rig) => {
-  const setting = await new Setting(rig).start();
-  for (const end of ['return', 'throw', 'nest'] as const) {
-    const { caller, a, b } = await setting.next(true);
-    const { caller: inner } = await setting.next(true);
-    let firstMicros: number | undefined;
-    let isFailing = true;
-    const book: Code = async (ctx, { argument }) => {
-      await rig.codes.call(ctx, a, count, argument);
-      if (isFailing) throw rejection('the run fails between its calls');
-      return rig.codes.call(ctx, b, add);
-    };
-    const code: Code = (ctx, place) => {
-      const nowMicros = ctx.wallMicros();
-      firstMicros ??= nowMicros;
-      if (end === 'nest') return rig.codes.call(ctx, inner, book, nowMicros);
-      if (nowMicros === firstMicros) return book(ctx, place);
-      return end === 'return' ? 'too late' : Promise.reject(rejection('too late'));
-    };
-    for (const expected of [REJECTED, REJECTED, 1]) {
-      isFailing = expected === REJECTED;
-      rig.expect(`a run that would ${end} at a later time`, await setting.send(caller, code), expected);
-      await setting.forget();
-    }
-    rig.expect('its effects', await setting.totals(a, b), [1, 1]);
-  }
-};
-
 /** Only the second run passes on what it has drawn before its first call, and that is more than one value of the database holds. */
 const drawnEarly: Step = async (rig) => {
   const setting = await new Setting(rig).start();
-  const { caller, a, b } = await setting.next(true);
+  const { caller, a, b } = await setting.next();
   let runs = 0;
   const code: Code = async (ctx) => {
     const drawn = [...ctx.random.bytes(30_000).subarray(-8)];
@@ -101,7 +72,7 @@ const drawnEarly: Step = async (rig) => {
 /** A repeat sends a rejected call again, and must keep the random values on which a later call rests. */
 const drawnForLater: Step = async (rig) => {
   const setting = await new Setting(rig).start();
-  const { caller, a, b } = await setting.next(true);
+  const { caller, a, b } = await setting.next();
   let isFrozen = true;
   const deposit = unless(() => isFrozen);
   const code: Code = async (ctx) => {
@@ -118,7 +89,7 @@ const drawnForLater: Step = async (rig) => {
 /** A call whose end is unknown binds every later run, and no failure that may pass makes it certain. */
 const unknownEnd: Step = async (rig) => {
   const setting = await new Setting(rig).start();
-  const { caller, a, b } = await setting.next(true);
+  const { caller, a, b } = await setting.next();
   let failure = new KelpieError('actor-error', 'it may have happened', { unsure: true });
   const failing = rig.codes.payload(() => Promise.reject(failure));
   const code: Code = (ctx) => ctx.call(a, RUN, failing, { timeoutMicros: MOMENT_MICROS });
@@ -132,7 +103,7 @@ const unknownEnd: Step = async (rig) => {
 /** The journal has room for two long entries and a shorter one. It cuts a further error, and leaves a further result to the called actor. */
 const long: Step = async (rig) => {
   const setting = await new Setting(rig, { capacities: { journalBytes: 9_000, chunkBytes: 2_000 } }).start();
-  const { caller, a } = await setting.next(true);
+  const { caller, a } = await setting.next();
   let letter = 'a';
   const text: Code = () => letter.repeat(3_000);
   const failure =
@@ -161,7 +132,7 @@ const long: Step = async (rig) => {
 const recorded: Step = breaking(LOSES_LEASES, async (rig) => {
   const setting = await new Setting(rig).start();
   for (const [name, interrupt] of Object.entries(INTERRUPTIONS)) {
-    const { caller, a } = await setting.next(true);
+    const { caller, a } = await setting.next();
     const keys: number[] = [];
     let isAhead = true;
     const code: Code = async (ctx) => {
@@ -196,7 +167,7 @@ const recorded: Step = breaking(LOSES_LEASES, async (rig) => {
 const failedRecords: Step = async (rig) => {
   const setting = await new Setting(rig, { capacities: { journalBytes: 8_000 } }).start();
   for (const reacts of [false, true]) {
-    const { caller, a } = await setting.next(true);
+    const { caller, a } = await setting.next();
     const keys: number[] = [];
     const code: Code = async (ctx) => {
       const key = ctx.random.int(1_000_000);
@@ -212,24 +183,19 @@ const failedRecords: Step = async (rig) => {
       1,
     ]);
   }
-  const { caller, a } = await setting.next(true);
+  const { caller, a } = await setting.next();
   await setting.send(caller, (ctx) => ctx.record('poll', () => Promise.reject(new Error('not yet'))));
   rig.expect('a call in the place of a record that has thrown', await setting.send(caller, (ctx) => rig.codes.call(ctx, a, add)), 1);
-  const outcomeOf = async (isStrict: boolean, work: unknown): Promise<Json> =>
-    setting.send((await setting.next(isStrict)).caller, (ctx) => settled(() => ctx.record('work', work as () => Json)));
-  rig.expect(
-    'a record without strictCalls, and without a function',
-    [await outcomeOf(false, () => 1), await outcomeOf(true, 1)],
-    [REJECTED, REJECTED],
-  );
-  rig.expect('a function that rejects', await outcomeOf(true, () => Promise.reject(rejection('declined'))), 'unknown invalid-argument');
-  rig.expect('a result for which the journal has no room', await outcomeOf(true, () => 'x'.repeat(8_000)), 'unknown too-large');
+  const outcomeOf = async (work: unknown): Promise<Json> =>
+    setting.send((await setting.next()).caller, (ctx) => settled(() => ctx.record('work', work as () => Json)));
+  rig.expect('a record without a function', await outcomeOf(1), REJECTED);
+  rig.expect('a result for which the journal has no room', await outcomeOf(() => 'x'.repeat(8_000)), 'unknown too-large');
 };
 
-/** However many records rest on random values, one further run gets them all. It then waits for nothing. */
+/** However many records rest on random values, the next run gets them all. It waits for nothing. */
 const manyRecords: Step = async (rig) => {
   const setting = await new Setting(rig).start();
-  const { caller, a } = await setting.next(true);
+  const { caller, a } = await setting.next();
   let runs = 0;
   const code: Code = async (ctx) => {
     runs += 1;
@@ -242,7 +208,7 @@ const manyRecords: Step = async (rig) => {
   await setting.send(caller, thenFailing(code));
   await rig.sleep(MOMENT_MICROS);
   const startMicros = rig.now;
-  rig.expect('a repeat of three records, and all runs', [await setting.send(caller, code), runs], [null, 3]);
+  rig.expect('a repeat of three records, and all runs', [await setting.send(caller, code), runs], [null, 2]);
   rig.expectTime('its time', rig.now - startMicros, 0, 3 * MOMENT_MICROS);
 };
 
@@ -250,7 +216,7 @@ const manyRecords: Step = async (rig) => {
 const lateRecord: Step = async (rig) => {
   const setting = await new Setting(rig, { config: { invocationMicros: SECOND } }).start();
   for (const isAwaited of [false, true]) {
-    const { caller } = await setting.next(true);
+    const { caller } = await setting.next();
     let runs = 0;
     const code: Code = async (ctx, { clock }) => {
       const charge = ctx.record('charge', () => clock.sleep(++runs === 1 ? SECOND : 0).then(() => runs));
@@ -271,7 +237,7 @@ const parallel: Step = breaking(LOSES_LEASES, async (rig) => {
   const slow: Code = (ctx, place) => place.clock.sleep(Number(place.argument)).then(() => count(ctx, place));
   const slowest: Code = (ctx, place) => slow(ctx, { ...place, argument: 2 * MOMENT_MICROS });
   for (const [name, interrupt] of Object.entries(INTERRUPTIONS)) {
-    const { caller, a, b } = await setting.next(true);
+    const { caller, a, b } = await setting.next();
     let isAhead = true;
     const chain = async (ctx: CellContext, first: ActorRef, micros: number): Promise<void> => {
       const result = await rig.codes.call(ctx, first, slow, micros);
@@ -291,7 +257,7 @@ const parallel: Step = breaking(LOSES_LEASES, async (rig) => {
     rig.expect(`parallel chains after ${name}, and their effects`, [outcome, await setting.totals(a, b)], [null, [2, 2]]);
     rig.store.onCommit = undefined;
   }
-  const { caller, a, b } = await setting.next(true);
+  const { caller, a, b } = await setting.next();
   const calls = (ctx: CellContext): readonly (() => Promise<Json>)[] => [a, b].map((actor) => () => rig.codes.call(ctx, actor, count));
   await setting.send(
     caller,
@@ -309,7 +275,6 @@ export const RECORD_STEPS: Readonly<Record<string, Step>> = {
   'drawn for later': drawnForLater,
   'unknown end': unknownEnd,
   stamped,
-  later,
   long,
   recorded,
   'failed records': failedRecords,

@@ -7,7 +7,7 @@ import { withoutSuffix } from '../../../src/kelpie/repeats/repeat-keys.js';
 import { repeatPrefixes } from '../../../src/kelpie/storage/keys.js';
 import { type ActorRef, requestId } from '../../../src/kelpie/values/ids.js';
 import { fromUtf8 } from '../../../src/kelpie/values/json.js';
-import { add, cell, type Code, read, strictCell } from '../rig/cells.js';
+import { add, cell, type Code, read } from '../rig/cells.js';
 import { breaking, type Step } from '../rig/drill.js';
 import { MOMENT_MICROS, type NodePlan, type Rig, settled } from '../rig/rig.js';
 import { CALLEE, CALLER, rejection, Setting, storedEntries, thenFailing, transferOf, unless } from './setting.js';
@@ -34,65 +34,36 @@ const waiting: Step = async (rig) => {
     add(ctx, place);
   };
   await rig.call(cell('read'), read);
-  await rig.call(strictCell('a'), (ctx) => ctx.reminders.set('r', { afterMicros: 0, payload: rig.codes.payload(code) }));
+  await rig.call(cell('a'), (ctx) => ctx.reminders.set('r', { afterMicros: 0, payload: rig.codes.payload(code) }));
   await rig.until('the reminder succeeds', () => rig.events('reminder.write').find(({ body }) => body.why === 'end'));
-  rig.expect('its effects', await rig.call(strictCell('a'), read), 1);
+  rig.expect('its effects', await rig.call(cell('a'), read), 1);
 };
 
 /** It pays, and then reads twice through another actor until the gate opens. Its last call then takes the place of the second read. */
 const gated: Step = breaking({ 'exactly-once': 'a read runs again after its result has expired' }, async (rig) => {
   const setting = await new Setting(rig, PLAN).start();
-  const works = [false, true].map(async (isStrict) => {
-    const { caller, a, b } = await setting.next(isStrict);
-    const { caller: relay } = await setting.next(rig.random.chance(1, 2));
-    const paying: Code = (ctx) => rig.codes.call(ctx, a, add);
-    const relayed: Code = (ctx) => rig.codes.call(ctx, b, read);
-    const code: Code = async (ctx) => {
-      await rig.codes.call(ctx, relay, paying);
-      if ((await rig.codes.call(ctx, relay, relayed)) === 1) return isStrict ? rig.codes.call(ctx, a, add, 10) : undefined;
-      await rig.codes.call(ctx, a, read);
-      throw rejection('the gate is closed');
-    };
-    await plan(rig, caller, code);
-    await written(rig, caller, 'retry', 2);
-    await rig.call(b, add);
-    await written(rig, caller, 'end');
-    rig.expect('the payments of a reminder that has waited', await setting.totals(a), [isStrict ? 11 : 1]);
-  });
-  await Promise.all(works);
+  const { caller, a, b } = await setting.next();
+  const { caller: relay } = await setting.next();
+  const paying: Code = (ctx) => rig.codes.call(ctx, a, add);
+  const relayed: Code = (ctx) => rig.codes.call(ctx, b, read);
+  const code: Code = async (ctx) => {
+    await rig.codes.call(ctx, relay, paying);
+    if ((await rig.codes.call(ctx, relay, relayed)) === 1) return rig.codes.call(ctx, a, add, 10);
+    await rig.codes.call(ctx, a, read);
+    throw rejection('the gate is closed');
+  };
+  await plan(rig, caller, code);
+  await written(rig, caller, 'retry', 2);
+  await rig.call(b, add);
+  await written(rig, caller, 'end');
+  rig.expect('the payments of a reminder that has waited', await setting.totals(a), [11]);
   rig.expect('the calls that are reported as different', setting.mismatches(0), []);
 });
-
-/** Its time is up in the second attempt. It may return without any call, but must not leave its work half done in another way. */
-const tooLate: Step = async (rig) => {
-  const setting = await new Setting(rig, PLAN).start();
-  const works = (['returns', 'throws', 'returns after a call'] as const).map(async (way) => {
-    const { caller, a, b } = await setting.next(true);
-    let firstMicros: Micros | undefined;
-    let hasFailed = false;
-    const code: Code = async (ctx) => {
-      const nowMicros = ctx.wallMicros();
-      const isLate = nowMicros !== (firstMicros ??= nowMicros);
-      if (isLate && way === 'throws') throw rejection('too late');
-      if (isLate && way === 'returns') return;
-      await rig.codes.call(ctx, a, add);
-      if (isLate) return;
-      await rig.codes.call(ctx, a, add);
-      if (hasFailed) return void (await rig.codes.call(ctx, b, add));
-      hasFailed = true;
-      throw rejection('the first attempt fails');
-    };
-    await plan(rig, caller, code);
-    await written(rig, caller, 'end');
-    rig.expect(`the effects of a reminder that ${way} when it is late`, await setting.totals(a, b), [2, way === 'returns' ? 0 : 1]);
-  });
-  await Promise.all(works);
-};
 
 /** With stored results that outlast the step, the read of one attempt must not answer the write of the next. Neither may that write happen twice. */
 const replacedRead: Step = async (rig) => {
   const setting = await new Setting(rig, { ...PLAN, config: {} }).start();
-  const { caller, a } = await setting.next(true);
+  const { caller, a } = await setting.next();
   let attempts = 0;
   const code: Code = async (ctx) => {
     await rig.codes.call(ctx, a, ++attempts === 1 ? read : add);
@@ -110,7 +81,7 @@ const replacedRead: Step = async (rig) => {
 /** A stored result may lack a digest, and a copy under the due time. Such a call may have been a write. */
 const olderResult: Step = async (rig) => {
   const setting = await new Setting(rig, { ...PLAN, config: {} }).start();
-  const { caller, a, b } = await setting.next(true);
+  const { caller, a, b } = await setting.next();
   let attempts = 0;
   await plan(
     rig,
@@ -133,9 +104,9 @@ const olderResult: Step = async (rig) => {
 /** The first period refunds a rejected deposit, or no longer repeats its call. The later ones must pay, in their rhythm. */
 const standingOrders: Step = async (rig) => {
   const setting = await new Setting(rig, PLAN).start();
-  const works = ['own', 'own, strict', 'nested', 'nested, strict', 'bare, strict', 'mismatch, strict'].map(async (way) => {
-    const { caller, a, b } = await setting.next(way.endsWith('strict'));
-    const { caller: teller } = await setting.next(rig.random.chance(1, 2));
+  const works = ['own', 'nested', 'bare', 'mismatch'].map(async (way) => {
+    const { caller, a, b } = await setting.next();
+    const { caller: teller } = await setting.next();
     await rig.attempt(CALLEE, teller, read);
     let deposits = 0;
     const transfer = transferOf(
@@ -163,16 +134,16 @@ const standingOrders: Step = async (rig) => {
       if ((await settled(() => transfer(ctx, place))) !== null) throw new Error('refunded');
     };
     const bare: Code = (ctx) => rig.codes.call(ctx, teller, transfer);
-    const code = { own, nested: viaTeller, bare }[way.replace(', strict', '')] ?? differing;
+    const code = { own, nested: viaTeller, bare }[way] ?? differing;
     await plan(rig, caller, code, { everyMicros: PERIOD_MICROS });
     await written(rig, caller, 'repeat');
     await rig.call(caller, (ctx) => ctx.reminders.cancel('r'));
     const writes = writesOf(rig, caller);
     const paid = 30 * writes.filter(({ why }) => why === 'repeat').length;
     const dueTimes = [...new Set(writes.flatMap(({ after }) => after?.dueMicros ?? []))];
-    const givenUp = rig.events('reminder.give-up').filter(({ body }) => body.actor === caller.key);
+    const givenUp = rig.events('operation.stall').filter(({ body }) => body.actor === caller.key);
     const seen = [await setting.totals(a, b), new Set(dueTimes.map((micros) => micros % PERIOD_MICROS)).size, givenUp.length];
-    rig.expect(`a standing order (${way}): its balances, rhythms and abandoned due times`, seen, [[-paid, paid], 1, 1]);
+    rig.expect(`a standing order (${way}): its balances, rhythms and stalled due times`, seen, [[-paid, paid], 1, 1]);
     rig.expect(
       'its due times',
       dueTimes,
@@ -182,96 +153,10 @@ const standingOrders: Step = async (rig) => {
   await Promise.all(works);
 };
 
-/** A gauge goes up and down around a call that fails once. A due time that passes that failure on must not block the later periods. */
-const gauged: Step = async (rig) => {
-  const setting = await new Setting(rig, PLAN).start();
-  const logs: string[] = [];
-  const works = (['logs', 'reports', 'reports, and wraps the error'] as const).map(async (way) => {
-    const { caller, a, b } = await setting.next(false);
-    let mails = 0;
-    const mail = unless(() => mails++ === 0);
-    const code: Code = async (ctx, { reminder }) => {
-      if (way === 'logs') logs.push(JSON.stringify(reminder));
-      await rig.codes.call(ctx, a, add, 1);
-      try {
-        await rig.codes.call(ctx, b, mail);
-      } catch (error) {
-        if (way !== 'logs') await rig.codes.call(ctx, cell('reports'), add);
-        throw way === 'reports, and wraps the error' ? new Error('no mail', { cause: error }) : error;
-      } finally {
-        await rig.codes.call(ctx, a, add, -1);
-      }
-    };
-    await plan(rig, caller, code, { everyMicros: PERIOD_MICROS });
-    await written(rig, caller, 'repeat');
-    await rig.call(caller, (ctx) => ctx.reminders.cancel('r'));
-    rig.expect(`the gauge of a reminder that ${way}`, await setting.totals(a), [0]);
-  });
-  await Promise.all(works);
-  rig.expect('whether its first log has the failures', logs[0]?.includes('"failures":0') ?? false, true);
-};
-
-/** Its first attempt may take over two periods, and reads more than the second. It goes on with the latest period that has begun. */
-const slowOrder: Step = async (rig) => {
-  const setting = await new Setting(rig, PLAN).start();
-  const works = [false, true].map(async (isSlow) => {
-    const { caller, a, b } = await setting.next(true);
-    const refunding = transferOf(
-      rig,
-      a,
-      b,
-      unless(() => true),
-    );
-    const everyMicros = isSlow ? PERIOD_MICROS : 4 * PERIOD_MICROS;
-    let attempts = 0;
-    const code: Code = async (ctx, place) => {
-      await settled(() => refunding(ctx, place));
-      if (++attempts > 1) throw rejection('refunded');
-      await rig.codes.call(ctx, a, read);
-      await place.clock.sleep(isSlow ? 2 * PERIOD_MICROS : 0);
-      throw new Error('not yet');
-    };
-    await plan(rig, caller, code, { everyMicros });
-    await written(rig, caller, 'set', 2);
-    await rig.call(caller, (ctx) => ctx.reminders.cancel('r'));
-    const [first, next] = rig.events('reminder.set').filter(({ body }) => body.actor === caller.key);
-    if (first === undefined || next === undefined) throw new Error('a reminder was written without its event');
-    const periods = (next.body.dueMicros - first.body.dueMicros) / everyMicros;
-    const begun = (micros: Micros): number => Math.max(1, Math.floor((next.atMicros - first.atMicros + micros) / everyMicros));
-    rig.expect('the period that follows an abandoned due time', periods, begun(-SECOND / 2), begun(0));
-    rig.expectTime('the wait for it', next.body.afterMicros, 0, everyMicros);
-  });
-  await Promise.all(works);
-};
-
-/** The node dies between the refund and the end of the first attempt, so no failure is counted. */
-const lostRefund: Step = async (rig) => {
-  const setting = await new Setting(rig, PLAN).start();
-  const { caller, a, b } = await setting.next(false);
-  let isFrozen = true;
-  const transfer = transferOf(
-    rig,
-    a,
-    b,
-    unless(() => isFrozen),
-  );
-  const code: Code = async (ctx, place) => {
-    if (!isFrozen) return transfer(ctx, place);
-    await settled(() => transfer(ctx, place));
-    isFrozen = false;
-    rig.platform.clock.after(0, () => setting.restart(CALLER));
-    return place.clock.sleep(MOMENT_MICROS);
-  };
-  await plan(rig, caller, code);
-  await rig.until('the next attempt ends', () => writesOf(rig, caller).length > 1);
-  await rig.call(caller, (ctx) => ctx.reminders.cancel('r'));
-  rig.expect('the balances', await setting.totals(a, b), [0, 0]);
-};
-
 /** No actor keeps the result of a record, so the journal of a reminder must. A stale delivery leaves it, even one that is slow enough to commit. */
 const recordedOnce: Step = async (rig) => {
   await rig.start([CALLER], { ...PLAN, config: { forwardMicros: 1 } });
-  const caller = strictCell('caller');
+  const caller = cell('caller');
   let attempts = 0;
   let mails = 0;
   await plan(rig, caller, async (ctx) => {
@@ -305,53 +190,11 @@ const WAYS = [
   'waits, and then stops sooner',
 ] as const;
 
-/** These may still succeed, or have no next period yet. Giving up would leave their work half done, or do it twice. */
-const unfinished: Step = async (rig) => {
-  const setting = await new Setting(rig, PLAN).start();
-  const rejecting = unless(() => true);
-  const works = [false, true].flatMap((isStrict) =>
-    WAYS.map(async (way) => {
-      const { caller, a, b } = await setting.next(isStrict);
-      const refunding = transferOf(rig, a, b, rejecting);
-      let attempts = 0;
-      const code: Code = async (ctx, place) => {
-        if (way === 'has no error') await rig.codes.call(ctx, a, add);
-        else if (way === 'only reads') await rig.codes.call(ctx, a, read);
-        else if (way === 'waits, and then stops sooner' && ++attempts > 1) {
-          await rig.codes.call(ctx, a, add, -30);
-          await settled(() => rig.codes.call(ctx, b, rejecting, 30));
-          throw rejection('it stops before its refund');
-        } else await settled(() => refunding(ctx, place));
-        if (way === 'is rejected, and reads') await rig.codes.call(ctx, b, rejecting).catch(() => rig.codes.call(ctx, a, read));
-        if (way === 'imports') await rig.codes.call(ctx, a, isStrict ? rejecting : add);
-        if (way === 'is rejected') await rig.codes.call(ctx, b, rejecting);
-        if (!way.startsWith('waits')) throw rejection(way === 'counts' ? `failure ${(place.reminder?.failures ?? 0) + 1}` : 'a failure');
-        // Without `strictCalls`, only such a change tells it from a refund.
-        await rig.codes.call(ctx, a, add);
-        if (way === 'waits outside' && isStrict) await ctx.record('receipt', () => Promise.reject(rejection('not yet')));
-        if (way === 'waits for an actor') await rig.codes.call(ctx, b, read);
-        if (way === 'waits for a key' || way === 'waits, and then stops sooner') await ctx.kv.get('approved');
-        throw new Error(way === 'waits for its state' ? JSON.stringify(ctx.state) : 'not yet');
-      };
-      await plan(rig, caller, code, way === 'fires once' ? {} : { everyMicros: way === 'fires rarely' ? 60 * SECOND : PERIOD_MICROS });
-      await written(rig, caller, 'retry', 2);
-      await rig.call(caller, (ctx) => ctx.reminders.cancel('r'));
-    }),
-  );
-  await Promise.all(works);
-  rig.expect('the abandoned due times', rig.events('reminder.give-up').length, 0);
-};
-
 export const REMINDER_STEPS: Readonly<Record<string, Step>> = {
   waiting,
   gated,
-  'too late': tooLate,
   'replaced read': replacedRead,
   'older result': olderResult,
   'standing orders': standingOrders,
-  gauged,
-  'slow order': slowOrder,
-  'lost refund': lostRefund,
   'recorded once': recordedOnce,
-  unfinished,
 };

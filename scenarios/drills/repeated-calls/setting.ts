@@ -5,7 +5,7 @@ import { decodeRecord } from '../../../src/kelpie/storage/sealed.js';
 import { KelpieError } from '../../../src/kelpie/values/errors.js';
 import type { ActorRef } from '../../../src/kelpie/values/ids.js';
 import type { Json } from '../../../src/kelpie/values/json.js';
-import { add, cell, type Code, read, strictCell } from '../rig/cells.js';
+import { add, cell, type Code, read } from '../rig/cells.js';
 import { MOMENT_MICROS, type NodePlan, type Rig } from '../rig/rig.js';
 import { lostResponse } from '../rig/store.js';
 
@@ -34,11 +34,11 @@ export class Setting {
   }
 
   /** A new caller, and counters of its own. */
-  async next(isStrict: boolean): Promise<{ readonly caller: ActorRef; readonly a: ActorRef; readonly b: ActorRef }> {
+  async next(): Promise<{ readonly caller: ActorRef; readonly a: ActorRef; readonly b: ActorRef }> {
     this.#requests += 1;
     const a = cell(`a${this.#requests}`);
     const b = cell(`b${this.#requests}`);
-    const caller = (isStrict ? strictCell : cell)(`caller${this.#requests}`);
+    const caller = cell(`caller${this.#requests}`);
     await Promise.all([a, b].map((actor) => this.rig.attempt(CALLEE, actor, read)));
     return { caller, a, b };
   }

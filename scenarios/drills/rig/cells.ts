@@ -20,7 +20,6 @@ export type Code = (ctx: CellContext, place: Place) => unknown;
 export const RUN = 'run';
 
 export const cell = (id: string): ActorRef => actorRef('cell', id);
-export const strictCell = (id: string): ActorRef => actorRef('strict', id);
 /** Ids for cells or keys. */
 export const named = (count: number, prefix = 'k'): readonly string[] => Array.from({ length: count }, (_, nth) => `${prefix}${nth}`);
 
@@ -59,9 +58,6 @@ export class Codes {
       onActivate: async (ctx) => void (await this.onActivate?.(ctx, { node, clock, argument: null })),
       ...(this.onDeactivate && { onDeactivate: async (ctx) => void (await this.onDeactivate?.(ctx, { node, clock, argument: null })) }),
     });
-    return [
-      { namespace: 'cell', create },
-      { namespace: 'strict', create, strictCalls: true },
-    ];
+    return [{ namespace: 'cell', create }];
   }
 }

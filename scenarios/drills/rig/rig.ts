@@ -44,8 +44,7 @@ export const CONFIG = {
 /** Longer than a few transactions and messages in a row, on the network of drills. */
 export const MOMENT_MICROS: Micros = 150_000;
 
-export interface NodePlan
-  extends Pick<NodeOptions, 'config' | 'home' | 'waitingBytesMax' | 'actorBytesMax' | 'strictCalls' | 'stopMicrosMax'> {
+export interface NodePlan extends Pick<NodeOptions, 'config' | 'home' | 'waitingBytesMax' | 'actorBytesMax' | 'stopMicrosMax'> {
   readonly capacities?: Partial<Capacities>;
   /** By default, the node has the cells. */
   actors?(cells: readonly ActorType[]): readonly ActorType[];

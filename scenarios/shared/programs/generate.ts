@@ -17,7 +17,6 @@ import { drawBurstMoments, numbered, pickHot } from '../workloads/draw-operation
 import { drawBulkOperations } from './bulk-operations.js';
 import type { CallOperation, ProgramOperation } from './operations.js';
 import { FAR_REMINDER } from './program-client.js';
-import type { Strictness } from './strictness.js';
 import { drawWorkflow, type WorkflowParts } from './workflows.js';
 
 /** Each feature, and in how many of ten seeds it is on. */
@@ -31,8 +30,8 @@ const FEATURES = {
   hooks: 7,
   deletions: 4,
   concurrency: 6,
-  /** Operations that act on the outcomes of their calls and then run again. Four times as many seeds have them with `strictCalls`. */
-  workflows: 2,
+  /** Operations that act on the outcomes of their calls and then run again. */
+  workflows: 5,
   /** Workflows whose runs differ, because they read something that changes. */
   differences: 6,
   /** See `bulk-operations.ts`. */
@@ -73,8 +72,6 @@ interface GeneratorOptions {
   readonly chaosMicros: Micros;
   readonly operations: number;
   readonly features?: FeatureChoice;
-  /** Only changes how often workflows occur. Every program is valid with every setting. */
-  readonly strictness?: Strictness;
 }
 
 /** Some share a prefix, and the last two sort differently in UTF-16 and UTF-8. */
@@ -307,9 +304,8 @@ class ProgramGenerator implements WorkflowParts {
   }
 }
 
-function drawFeatures(random: Random, { features: choice = {}, strictness = {} }: GeneratorOptions): ReadonlySet<Feature> {
-  const shares = Object.values(strictness).includes(true) ? { ...FEATURES, workflows: 4 * FEATURES.workflows } : FEATURES;
-  const shareOf = (feature: Feature): number => (choice[feature] === undefined ? shares[feature] : SHARES[choice[feature]]);
+function drawFeatures(random: Random, { features: choice = {} }: GeneratorOptions): ReadonlySet<Feature> {
+  const shareOf = (feature: Feature): number => (choice[feature] === undefined ? FEATURES[feature] : SHARES[choice[feature]]);
   return new Set(ALL_FEATURES.filter((feature) => random.fork(feature).chance(shareOf(feature), 10)));
 }
 

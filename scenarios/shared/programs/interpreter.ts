@@ -23,7 +23,6 @@ export interface Instance {
   readonly platform: Pick<Platform, 'clock' | 'tracer'>;
   readonly world: OutsideWorld;
   readonly version: number;
-  readonly isStrict: boolean;
   previousContext?: ProgramContext;
   previousResult?: unknown;
 }
@@ -81,8 +80,8 @@ export class ProgramRun {
   }
 
   async run(entry: Entry, steps: Program): Promise<unknown> {
-    const { platform, version, isStrict } = this.#instance;
-    const repeated = { ...(isStrict ? { isStrict } : {}), ...(this.#repeats > 0 ? { repeats: this.#repeats } : {}) };
+    const { platform, version } = this.#instance;
+    const repeated = this.#repeats > 0 ? { repeats: this.#repeats } : {};
     const about = { actor: this.#actor, run: this.#name };
     report(platform.tracer, { type: 'program.begin', ...about, request: this.#ctx.request, version, entry, ...repeated });
     let threw = true;
@@ -224,16 +223,16 @@ export class ProgramRun {
 
   async #performOther(step: Step): Promise<unknown> {
     const ctx = this.#ctx;
-    const { platform, world, isStrict } = this.#instance;
+    const { platform, world } = this.#instance;
     switch (step.do) {
       case 'call': {
         const call: Api['call'] = (target, operation, payload, { deadlineMicros } = {}) =>
           ctx.call(target, operation, payload, deadlineMicros === undefined ? undefined : { timeoutMicros: deadlineMicros });
         if (step.awaits === undefined) this.#waits(null);
         const number = this.#calls++;
-        const named = isStrict ? { name: digestOf([this.#purpose, number, step.actor, step.operation, step.steps, step.argument]) } : {};
+        const name = digestOf([this.#purpose, number, step.actor, step.operation, step.steps, step.argument]);
         const sender = { api: { actor: ctx.actor, call }, tracer: platform.tracer, send: world.nextName('s'), by: this.#name };
-        return sendCall({ ...sender, ...named }, step);
+        return sendCall({ ...sender, name }, step);
       }
       case 'join':
         return this.#join();

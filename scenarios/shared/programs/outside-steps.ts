@@ -6,6 +6,7 @@ import type { Platform } from '../../../src/core/ports.js';
 import type { Context } from '../../../src/kelpie/actor/define-actor.js';
 import { KelpieError, type KelpieErrorCode } from '../../../src/kelpie/values/errors.js';
 import type { OutsideWorld } from './outside-world.js';
+import { PLAIN_INPUTS } from './plain-inputs.js';
 import { report } from './send.js';
 
 type AnyContext = Context<{ readonly items: readonly unknown[] } | undefined>;
@@ -50,6 +51,8 @@ export function take(source: Source, ctx: AnyContext, { failures, repeats }: Rea
       return failures;
     case 'runs':
       return repeats;
+    default:
+      return PLAIN_INPUTS[source]();
   }
 }
 
@@ -67,6 +70,7 @@ export async function record(step: Extract<Step, { readonly do: 'record' }>, ctx
     report(platform.tracer, { type: 'program.work', ...about, seen, unsure: failure !== undefined, micros: step.micros ?? 0, ...details });
     // A repeat does not run the function, so this value must not take the place of one that the program takes.
     ctx.random.int(1_000);
+    PLAIN_INPUTS['Math.random']();
     if (step.micros !== undefined) await platform.clock.sleep(step.micros);
     if (throws !== undefined) throw errorOf(throws);
     return result;

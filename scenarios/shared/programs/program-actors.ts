@@ -12,7 +12,6 @@ import type { Schema } from '../../../src/kelpie/actor/schema.js';
 import { type Instance, listedReminder, type ProgramContext, ProgramRun } from './interpreter.js';
 import { outsideWorldOf } from './outside-world.js';
 import { report } from './send.js';
-import { isStrict, type Strictness } from './strictness.js';
 
 type Stored = State | undefined;
 type RunArgument = { readonly send: string; readonly steps: Program; readonly value?: unknown };
@@ -84,22 +83,16 @@ function create(name: ActorTypeName, instance: Instance, state: State, actor: Ac
   }).create(actor);
 }
 
-/**
- * @param nodeVersion of this process, in a run with a rollout. Otherwise operations deploy a version to all nodes at once.
- * @param strictness is the same for all nodes of a run. The caller gives its `node` to the nodes, as their `strictCalls`.
- */
-export function programActors(platform: Platform, hosts: Hosts, nodeVersion?: number, strictness: Strictness = {}): readonly ActorType[] {
+/** @param nodeVersion of this process, in a run with a rollout. Otherwise operations deploy a version to all nodes at once. */
+export function programActors(platform: Platform, hosts: Hosts, nodeVersion?: number): readonly ActorType[] {
   const world = outsideWorldOf(hosts);
   /** All actors of a node share their initial state, as with `state: () => DEFAULTS`. */
   const defaults: State[] = [];
   class ProgramType implements ActorType<Stored> {
     readonly idleMicros?: Micros;
-    readonly strictCalls?: boolean;
 
     constructor(readonly namespace: ActorTypeName) {
       if (namespace === 'checked') this.idleMicros = OWN_IDLE_MICROS;
-      const own = strictness[namespace];
-      if (own !== undefined) this.strictCalls = own;
     }
 
     get version(): number {
@@ -111,7 +104,7 @@ export function programActors(platform: Platform, hosts: Hosts, nodeVersion?: nu
     create(actor: ActorRef): Actor<Stored> {
       const { version } = this;
       defaults[version] ??= initialState(version);
-      return create(this.namespace, { platform, world, version, isStrict: isStrict(strictness, this.namespace) }, defaults[version], actor);
+      return create(this.namespace, { platform, world, version }, defaults[version], actor);
     }
   }
   return ACTOR_TYPES.map((name) => new ProgramType(name));

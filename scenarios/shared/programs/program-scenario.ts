@@ -17,14 +17,12 @@ import { ownProgram, programActors } from './program-actors.js';
 import { ProgramClient } from './program-client.js';
 import { measureAfterRollout, measureBeforeRollout, versionedMeter } from '../fitness/upgrade-probe.js';
 import { drawProgramRollout, nodeVersion } from './rollouts.js';
-import { drawStrictness, type Strictness } from './strictness.js';
+import { replaceOrdinaryInputs } from './plain-inputs.js';
 
 export interface Preset extends Required<Pick<Scenario, 'id' | 'summary' | 'sometimes'>>, Pick<Scenario, 'mainFaults' | 'network'> {
   readonly features?: FeatureChoice;
   readonly knobs?: KelpieKnobs;
 }
-
-type ProgramWorkload = Workload & { readonly strictness?: Strictness };
 
 type StagedClient = ProgramClient & { readonly context: ClientContext; readonly stage: Stage<KelpieParts> };
 
@@ -37,11 +35,12 @@ const KNOBS = {
   idleMicros: { min: 20_000, max: IDLE_MICROS_MAX, normal: 300_000 },
   reminderPollMicros: { min: 100_000, max: SECOND, normal: 300_000 },
   callDepth: { min: 1, max: 5, normal: 5 },
+  finishMicros: { min: SECOND, max: 8 * SECOND, normal: 4 * SECOND },
   placement: { min: 0, max: PLACEMENT_STRATEGIES.length - 1, normal: 0 },
 } satisfies KelpieKnobs;
 
 export function programScenario({ features = {}, knobs, mainFaults = {}, network = {}, ...preset }: Preset): Scenario<KelpieParts> {
-  const scenario = kelpieScenario<ProgramWorkload, ProgramOperation, StagedClient>({
+  const scenario = kelpieScenario<Workload, ProgramOperation, StagedClient>({
     ...preset,
     invariants: allInvariantsExcept('conservation'),
     // Time is judged only without faults. A preset about faults names them in `mainFaults`.
@@ -51,21 +50,17 @@ export function programScenario({ features = {}, knobs, mainFaults = {}, network
     program(platform, stage) {
       const version = nodeVersion(stage);
       const meters = version === undefined ? [] : [versionedMeter(platform.clock, version)];
-      const { strictness } = stage.workload;
       return {
-        strictCalls: strictness?.node,
-        actors: [...programActors(platform, stage.hosts, version, strictness), ...meters],
+        withInputs: replaceOrdinaryInputs(),
+        actors: [...programActors(platform, stage.hosts, version), ...meters],
         services: [new Migrations(), new Reminders(), ownProgram(stage.hosts)],
       };
     },
     openClient: (context, stage) => Object.assign(new ProgramClient(context, stage.hosts), { context, stage }),
     draw(random, chaosMicros) {
       const operations = random.fork('sizes').between(OPERATIONS.min, OPERATIONS.max);
-      const strictness = drawStrictness(random.fork('strictness'));
-      const options = { nodes: NODES, clients: CLIENTS, chaosMicros, operations, features, strictness };
-      // A saved case may only lack a field that some seeds lack.
-      const settings = Object.keys(strictness).length === 0 ? {} : { strictness };
-      return { nodes: NODES, clients: CLIENTS.length, ...settings, operations: drawProgramOperations(random, options) };
+      const options = { nodes: NODES, clients: CLIENTS, chaosMicros, operations, features };
+      return { nodes: NODES, clients: CLIENTS.length, operations: drawProgramOperations(random, options) };
     },
     async setUp(client) {
       await client.awaitCluster();
@@ -80,6 +75,7 @@ export function programScenario({ features = {}, knobs, mainFaults = {}, network
     ...scenario,
     // The final reads wait for reminders. One whose code hangs fails three times, and occupies its actor for up to 25 s each time.
     convergenceMicros: scenario.convergenceMicros + (features?.hangs === 'never' ? 0 : HANGING_MICROS),
+    ambient: 'adopt',
     mainFaults,
     network,
     optionsFor: optionsForBulk,

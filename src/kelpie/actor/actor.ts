@@ -33,8 +33,8 @@ export interface ActorType<State = unknown> {
   readonly namespace: string;
   /** An actor without calls for this long is deactivated. At most one hour; the node's `idleMicros` when absent. */
   readonly idleMicros?: Micros;
-  /** Overrides `strictCalls` of the node for these actors. */
-  readonly strictCalls?: boolean;
+  /** @deprecated It changes nothing. */
+  readonly strictCalls?: true;
   /**
    * Version of the state's shape; 0 when absent. It is stored with each state. Raise it when the code can no longer read what it has stored.
    * A node whose code has a lower version leaves the actor to nodes with newer code.
@@ -65,18 +65,18 @@ export interface ActorContext<State> {
    * call waits up to `drainMicros` for the code to end.
    */
   readonly signal: AbortSignal;
-  /** The node's wall clock, which may jump. With `strictCalls`, a repeat whose calls would differ gets the times of the earlier run. */
+  /** The node's wall clock, which may jump. A repeat gets the times of the earlier run, up to its last effect. */
   wallMicros(): Micros;
   /**
-   * Calls another actor and returns its result. While its result is kept, the call takes effect at most once, even if this invocation runs again.
-   * Transient failures are retried until the deadline of this invocation. Errors: `reentrant` for an actor that waits in this chain of
-   * calls, `overloaded` for too many open calls, `too-large` for too deep a chain, and those of the called actor.
+   * Calls another actor and returns its result. The call takes effect at most once, even if this invocation runs again. Transient failures
+   * are retried. Errors: `reentrant` for an actor that waits in this chain of calls, `too-large` for too deep a chain, `timeout` after
+   * `timeoutMicros`, and those of the called actor.
    */
   call(target: ActorRef, operation: string, payload: Json, options?: CallOptions): Promise<Json>;
   /**
    * Runs work outside of Kelpie, such as a `fetch`, and stores its JSON result. A repeat of this invocation gets that result without running it.
-   * It may run again after it has thrown, or after a crash. It must not call actors or change the state. Errors: `invalid-argument` without
-   * `strictCalls`. Once the work has begun, every error is `unsure`: its own, as the `cause` of an `actor-error` unless it is a `KelpieError`,
+   * It may run again after it has thrown, or after a crash. It must not call actors or change the state. Once the work has
+   * begun, every error is `unsure`: its own, as the `cause` of an `actor-error` unless it is a `KelpieError`,
    * and `invalid-argument` or `too-large` for a result that cannot be stored.
    */
   record<T>(name: string, work: (() => T) & Recordable[RecordKind<Awaited<T>>]): Promise<Awaited<T>>;
@@ -154,6 +154,6 @@ export interface ActorReminders {
   set(name: string, reminder: ReminderOptions): Promise<void>;
   /** Returns whether there was a reminder of this name. */
   cancel(name: string): Promise<boolean>;
-  /** All reminders, sorted by name. */
+  /** All reminders, and the due times that have stalled, sorted by name. */
   list(): Promise<readonly Reminder[]>;
 }

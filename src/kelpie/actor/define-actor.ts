@@ -7,6 +7,7 @@ import { type ActorRef, actorRef } from '../values/ids.js';
 import type { Json } from '../values/json.js';
 import { unshared } from '../values/unshared.js';
 import { checkedBy, checkIsSchema, type Schema } from './schema.js';
+import { wrongStrictCalls } from './strict-calls-option.js';
 import { StateSchema } from './state-schema.js';
 import { type OptionNames, wrongField } from '../../core/options.js';
 import { isObject } from '../../core/values.js';
@@ -16,8 +17,8 @@ export interface Context<State> extends Omit<ActorContext<State>, 'actor'> {
   /** The actor itself. */
   readonly self: ActorRef;
   /**
-   * Calls another actor: `await ctx.actor(Cart, 'c1').add(item)`. If this operation runs again after a conflict, its calls are
-   * recognised by their order, and each takes effect at most once while its result is kept. They are not rolled back when it throws.
+   * Calls another actor: `await ctx.actor(Cart, 'c1').add(item)`. Once a call has had an effect, this operation runs to its end,
+   * even after a crash, and each call takes effect once. Calls are not rolled back when it throws.
    */
   readonly actor: ActorCalls<ProxyCallOptions>;
 }
@@ -107,7 +108,7 @@ type Run = ((ctx: object, argument: unknown) => unknown) & { readonly [ARGUMENT]
 export function defineActor<const Name extends string, State, Operations extends Readonly<Record<string, Operation<State>>>>(
   options: ActorOptions<Name, State, Operations>,
 ): ActorDefinition<Name, State, Operations> {
-  const wrong = wrongField('defineActor', options, FIELDS);
+  const wrong = wrongField('defineActor', options, FIELDS) ?? wrongStrictCalls(options, options.name);
   if (wrong !== undefined) throw new KelpieError('invalid-argument', wrong);
   const { name, state, stateSchema, operations, ...others } = options;
   const { namespace } = actorRef(name, 'any');
@@ -177,7 +178,6 @@ function checkFields(options: ActorOptions<string, unknown, unknown>): void {
   checkIsSchema(stateSchema, `defineActor: stateSchema of ${name}`);
   const { version = 0 }: { readonly version?: unknown } = options;
   if (version === null || Number.isNaN(Number(version))) refuse('version', 'a number');
-  if (typeof (options.strictCalls ?? false) !== 'boolean') refuse('strictCalls', 'true or false');
   for (const hook of ['onActivate', 'onDeactivate', 'onEnd', 'onReminder'] as const)
     if (options[hook] !== undefined && options[hook] !== null && typeof options[hook] !== 'function') refuse(hook, 'a function');
 }

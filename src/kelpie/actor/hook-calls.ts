@@ -5,7 +5,6 @@
 import type { Micros } from '../../core/ports.js';
 import type { CallResponse, OutgoingCall } from '../calls/call.js';
 import type { Deadline } from '../primitives/deadlines.js';
-import type { StoredJournal } from '../repeats/stored-journal.js';
 import type { Runtime } from '../runtime.js';
 import { KelpieError } from '../values/errors.js';
 import type { ActorKey } from '../values/ids.js';
@@ -30,8 +29,6 @@ interface Wait {
 }
 
 export class HookCalls {
-  /** Of the latest run, with its inputs and records. */
-  readonly journal: { stored?: StoredJournal } = {};
   readonly #runtime: Runtime;
   readonly #send: MakeCall;
   readonly #check: () => void;

@@ -2,6 +2,8 @@
 import type { Micros } from '../../core/ports.js';
 import type { ActorContext } from './actor.js';
 import type { Call, Remains } from '../calls/call.js';
+import type { StoredJournal } from '../repeats/stored-journal.js';
+import type { Fate } from '../repeats/unfinished-operations.js';
 import type { KelpieError } from '../values/errors.js';
 import type { Json } from '../values/json.js';
 
@@ -17,14 +19,19 @@ export interface Task {
   readonly storesOnlyChanges?: true;
   /** It is `onActivate`. */
   readonly activates?: true;
-  readonly code: (ctx: ActorContext<unknown>) => unknown;
+  readonly code: (ctx: ActorContext<unknown>, journal: StoredJournal) => unknown;
+  /** Decides what becomes of a reminder whose code has thrown after an effect. `isFinal`: it can only fail again. */
+  readonly afterThrow?: (isFinal: boolean, journal: StoredJournal) => Fate;
 }
 
 /** How a task ended. */
 export type Execution =
   /** `commit` is null when nothing was written. `durable` and `isRead` are those of `Answer`. */
   | { readonly kind: 'done'; readonly result: Json; readonly commit: string | null; readonly durable: boolean; readonly isRead?: true }
-  | { readonly kind: 'failed'; readonly error: KelpieError; readonly remains?: Remains | undefined }
+  /** `fate` is present if it may have had an effect. */
+  | { readonly kind: 'failed'; readonly error: KelpieError; readonly remains?: Remains | undefined; readonly fate?: Fate }
+  /** A call with `onlyReads` was about to have an effect, and was rolled back. */
+  | { readonly kind: 'would-write' }
   /** The activation ended first and nothing was written. `called`: the actor's code had called other actors. */
   | { readonly kind: 'ended'; readonly called: boolean };
 
@@ -32,10 +39,11 @@ export type Execution =
  * Whether an earlier attempt may have stored the outcome of the task. That of a reminder is stored with the reminder itself, which ends or
  * gets its next due time.
  */
-export const mayHaveOutcome = ({ call }: Task): boolean => call?.mayRepeat === true && call.reminder === undefined;
+export const mayHaveOutcome = ({ call }: Task): boolean =>
+  call?.mayRepeat === true && call.reminder === undefined && call.onlyReads !== true;
 
 /** Marks a failure as uncertain if the code called other actors: their effects are not rolled back. */
-export function markUncertain(done: Execution, called: boolean): Execution {
-  if (!called || done.kind === 'done') return done;
-  return done.kind === 'ended' ? { kind: 'ended', called } : { ...done, error: done.error.asUnsure() };
+export function markUncertain<T extends Execution>(done: T, called: boolean): T {
+  if (!called || done.kind === 'done' || done.kind === 'would-write') return done;
+  return done.kind === 'ended' ? { ...done, called } : { ...done, error: done.error.asUnsure() };
 }

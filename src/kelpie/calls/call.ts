@@ -47,12 +47,26 @@ export interface Call {
   readonly chosenId?: true;
   /** The actor runs no code for it: see `repeats/revocation.ts`. */
   readonly revokes?: true;
+  /** The request of the calling actor, whose journal gets a receipt of this call. */
+  readonly callerRequest?: RequestId;
+  /** The sender has no journal of it, so the actor refuses it if it would have an effect. It has no stored outcome. */
+  readonly onlyReads?: true;
+  /** It runs no code for the caller. `wake` only activates the actor. The others concern the stalled request that the payload names. */
+  readonly order?: Order;
 }
+
+export const ORDERS = ['wake', 'retry', 'drop'] as const;
+export type Order = (typeof ORDERS)[number];
 
 /** A call that an actor makes to another one. */
 export interface OutgoingCall
-  extends Pick<Call, 'request' | 'operation' | 'payload' | 'chain' | 'deadlineMicros' | 'mayRepeat' | 'revokes'> {
+  extends Pick<
+    Call,
+    'request' | 'operation' | 'payload' | 'chain' | 'deadlineMicros' | 'mayRepeat' | 'revokes' | 'callerRequest' | 'onlyReads'
+  > {
   readonly target: ActorRef;
+  /** The code has given it less time than its run has. */
+  readonly hasOwnDeadline?: boolean;
   /** False once the run that has made it is over. */
   readonly isAwaited: () => boolean;
   /** Called for each failed attempt that reports them. */
@@ -80,10 +94,11 @@ export const callPrefixOf = ({ actor, request, keyed, chosenId, reminder }: Call
 /**
  * `durable`: the outcome is stored with the request, so every repetition gets the same answer. Otherwise the answer holds only for the
  * attempt that got it. `isRead`: the call of an actor has stored at most its outcome. A repetition says so only in the work of a reminder.
+ * A failure with `isRead` is what the code has thrown for a call with `onlyReads`.
  */
 export type Answer =
   | { readonly ok: true; readonly result: Json; readonly durable: boolean; readonly isRead?: true }
-  | { readonly ok: false; readonly error: KelpieErrorData; readonly remains?: Remains };
+  | { readonly ok: false; readonly error: KelpieErrorData; readonly remains?: Remains; readonly isRead?: true };
 
 export const failure = (error: KelpieErrorData): Answer => ({ ok: false, error });
 

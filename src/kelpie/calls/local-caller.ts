@@ -4,7 +4,7 @@
  */
 import type { Micros } from '../../core/ports.js';
 import { checkedPayload } from './call-messages.js';
-import { type Answer, type Call, failure, finalError, isTransient } from './call.js';
+import { finalError, isTransient } from './call.js';
 import type { CallResult } from './client.js';
 import { checkTimeout } from '../primitives/deadlines.js';
 import { KelpieError, type KelpieErrorData } from '../values/errors.js';
@@ -26,9 +26,6 @@ export interface LocalCallOptions {
   /** Limit over all attempts. As long as an invocation may take when absent. */
   readonly deadlineMicros?: Micros;
 }
-
-/** The runtime gets this long after a deadline to report the timeout itself, because it may know that nothing took effect. */
-const GRACE_MICROS: Micros = 20_000;
 
 export class LocalCaller {
   readonly #access: NodeAccess;
@@ -64,7 +61,7 @@ export class LocalCaller {
     let last: KelpieErrorData;
     let reason: KelpieErrorData | undefined;
     for (let tries = 1; ; tries++) {
-      const answer = await this.#attempt({ mayRepeat: mayRepeat || tries > 1, ...(tries > 1 && { isRetry: true }), ...call });
+      const answer = await dispatcher.dispatch({ mayRepeat: mayRepeat || tries > 1, ...(tries > 1 && { isRetry: true }), ...call });
       if (answer.ok) return { kind: 'ok', result: answer.result };
       last = answer.error;
       if (last.code !== 'timeout') reason = last;
@@ -78,19 +75,5 @@ export class LocalCaller {
     }
     const error = KelpieError.fromData(finalError(last, reason));
     return unsure ? { kind: 'unknown', error: error.asUnsure() } : { kind: 'error', error };
-  }
-
-  /** A call with a chosen id may join an open call with that id, and would then wait until that call's deadline. */
-  #attempt(call: Call): Promise<Answer> {
-    const { dispatcher, runtime } = this.#access;
-    const answer = dispatcher.dispatch(call);
-    if (call.chosenId !== true || dispatcher.closed) return answer;
-    return new Promise((resolve, reject) => {
-      const late = runtime.deadlines.at(call.deadlineMicros + GRACE_MICROS, () => {
-        const message = `request ${call.request} of ${call.actor.key} has not ended in time; repeat it with the same id to get its result`;
-        resolve(failure({ code: 'timeout', message, unsure: true }));
-      });
-      answer.finally(() => late.clear()).then(resolve, reject);
-    });
   }
 }

@@ -8,7 +8,7 @@
  * claim. It grows with every claim, so it identifies one activation of an actor. Fields named `life`, `nodeLife` and so on hold the
  * incarnation of a node: the number of its registration under its name.
  */
-import { type CallMismatch, mismatchText } from './repeat-events.js';
+import { REPEAT_SENTENCES, type RepeatEvent } from './repeat-events.js';
 import {
   AGENT_SENTENCES,
   type AgentEvent,
@@ -155,13 +155,9 @@ export type RequestEvent =
       readonly inFlight: number;
     }
   | { readonly type: 'call.end'; readonly actor: ActorName; readonly request: string; readonly target: ActorName; readonly outcome: string }
-  | CallMismatch
-  /** The first call on this node for which neither the node nor the type of the caller sets `strictCalls`. */
-  | { readonly type: 'call.unchecked'; readonly actor: ActorName; readonly target: ActorName }
+  | RepeatEvent
   /** The function of `ctx.record` begins. */
   | { readonly type: 'record.start'; readonly actor: ActorName; readonly name: string }
-  /** The actor has too many calls open for another. */
-  | { readonly type: 'call.refuse'; readonly actor: ActorName; readonly target: ActorName }
   | { readonly type: 'call.reject'; readonly actor: ActorName; readonly target: ActorName; readonly chain: readonly ActorName[] };
 
 const REQUEST_SENTENCES: Sentences<RequestEvent> = {
@@ -173,10 +169,8 @@ const REQUEST_SENTENCES: Sentences<RequestEvent> = {
   'forward.fail': ({ actor, to, why }) => `could not forward the call for ${actor} to ${to}: ${why}`,
   'call.start': ({ actor, target }) => `${actor} calls ${target}`,
   'call.end': ({ actor, target, outcome }) => `${actor} gets the response of ${target}: ${outcome}`,
-  'call.mismatch': mismatchText,
-  'call.unchecked': ({ actor, target }) => `warns that ${actor} calls ${target} without strictCalls`,
+  ...REPEAT_SENTENCES,
   'record.start': ({ actor, name }) => `${actor} runs the function of its record ${name}`,
-  'call.refuse': ({ actor, target }) => `${actor} may not call ${target}: it has too many calls open`,
   'call.reject': ({ actor, target }) => `${actor} may not call ${target}, which waits for it`,
 };
 
@@ -184,6 +178,8 @@ export type InvocationEvent =
   /** `tries` counts the attempts from 1. A conflict runs the invocation again from the committed state. */
   | {
       readonly type: 'invoke.start';
+      /** It is rolled back if it would have an effect. */
+      readonly onlyReads?: true;
       readonly actor: ActorName;
       readonly request: string;
       readonly operation: string;
@@ -193,6 +189,8 @@ export type InvocationEvent =
   /** `commit` is null when nothing was written. */
   | {
       readonly type: 'invoke.end';
+      /** The error is not transient, or the code has thrown it. */
+      readonly isThrown?: true;
       readonly actor: ActorName;
       readonly request: string;
       readonly token: number;
@@ -205,8 +203,6 @@ export type InvocationEvent =
     }
   /** Code that was stopped has ended. */
   | { readonly type: 'invoke.code-end'; readonly actor: ActorName; readonly token: number }
-  /** A repeated request has waited for the transaction that stores the calls of its failed run. */
-  | { readonly type: 'invoke.journaled'; readonly actor: ActorName; readonly request: string }
   /** Code that was stopped has not ended in all this time, so the actor goes on beside it. */
   | { readonly type: 'invoke.overrun'; readonly actor: ActorName; readonly token: number; readonly waitedMicros: Micros }
   /** A call is not started for this long, because a node was lost just after it started the call. */
@@ -243,7 +239,6 @@ export type InvocationEvent =
 const INVOCATION_SENTENCES: Sentences<InvocationEvent> = {
   'invoke.start': ({ actor, operation, tries }) => `runs '${operation}' of ${actor}${tries > 1 ? `, attempt ${tries}` : ''}`,
   'invoke.end': ({ actor, outcome }) => `ends the call of ${actor}: ${outcome}`,
-  'invoke.journaled': ({ actor }) => `has waited until the earlier calls of ${actor} were stored`,
   'invoke.code-end': ({ actor }) => `sees the code of a stopped call to ${actor} finish`,
   'invoke.overrun': ({ actor, waitedMicros }) =>
     `stops waiting for a call of ${actor}, whose code is still running ${waitedMicros / 1_000_000} s after its end`,
@@ -260,6 +255,8 @@ const INVOCATION_SENTENCES: Sentences<InvocationEvent> = {
 export type CommitEvent =
   | {
       readonly type: 'commit.start';
+      /** It stores at most an outcome and an initial or migrated state, and no call of its run has had an effect. */
+      readonly isRead?: true;
       readonly actor: ActorName;
       readonly request: string | null;
       readonly commit: string;

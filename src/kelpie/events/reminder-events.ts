@@ -54,8 +54,6 @@ export type ReminderEvent =
       readonly failures: number;
       readonly code: string;
     }
-  /** A due time can only fail again, so its periodic reminder is set for the next one. */
-  | { readonly type: 'reminder.give-up'; readonly actor: string; readonly name: string; readonly plannedBy: number; readonly code: string }
   /** A reminder that came to its actor was served, cancelled or replaced before. */
   | {
       readonly type: 'reminder.void';
@@ -91,7 +89,6 @@ export const REMINDER_SENTENCES: Sentences<ReminderEvent> = {
   'reminder.find': ({ actor, name }) => `finds that reminder ${name} of ${actor} is due`,
   'reminder.fire': ({ actor, name }) => `runs reminder ${name} of ${actor}`,
   'reminder.fail': ({ actor, name, code }) => `fails to run reminder ${name} of ${actor}: ${code}`,
-  'reminder.give-up': ({ actor, name }) => `gives up a due time of reminder ${name} of ${actor}, which can only fail again`,
   'reminder.void': ({ actor, name }) => `gets reminder ${name} of ${actor}, which is no longer due`,
   'reminder.clock': ({ how }) =>
     `counts the time of reminders from now on${how === 'continued' ? '' : ', by its wall clock: no other node knows the time'}`,

@@ -1,4 +1,6 @@
-/** The event of an operation that runs again and makes other calls than before, and its words for errors and reports. */
+/** The events of operations that are interrupted or run again, and their words for errors and reports. */
+import type { Micros } from '../../core/ports.js';
+import type { Sentences } from '../../core/trace.js';
 
 export type CallMismatch = {
   readonly type: 'call.mismatch';
@@ -9,22 +11,47 @@ export type CallMismatch = {
   readonly operation: string;
   /**
    * `changed`: this call has another operation or argument. `replaced`: the run calls another actor in place of this earlier call. `omitted`: it
-   * returns without this earlier call. `skipped`: the same, but the run makes no call at all, or this one had failed after effects of its own.
+   * ends without this earlier call. `skipped`: a reminder that has failed gives up, by returning without any call. Only that run succeeds.
    */
   readonly how: 'changed' | 'replaced' | 'omitted' | 'skipped';
-  /** The caller has `strictCalls`, so its run fails. Never with `skipped`. */
-  readonly isRejected: boolean;
 };
 
-export const MISMATCH_REMEDY = 'make the same calls in every run, with arguments that the request or the payload of the reminder fixes';
+type Operation = { readonly actor: string; readonly request: string; readonly operation: string };
 
-export function mismatchText({ actor, target, operation, how, isRejected }: CallMismatch): string {
+export type RepeatEvent =
+  | CallMismatch
+  /** A run has failed after a possible effect, and the actor runs the operation again after this pause. */
+  | ({ readonly type: 'operation.interrupt'; readonly code: string; readonly pauseMicros: Micros } & Operation)
+  /** The actor begins such a run, or one of an operation that an earlier activation has left. */
+  | ({ readonly type: 'operation.resume' } & Operation)
+  /** An interrupted operation has ended. `outcome` is `ok` or the code of its rejection. */
+  | ({ readonly type: 'operation.finish'; readonly outcome: string } & Operation)
+  /** Kelpie no longer retries it. */
+  | ({ readonly type: 'operation.stall'; readonly code: string; readonly effects: number } & Operation)
+  /** An operator has dropped a stalled operation. */
+  | ({ readonly type: 'operation.drop' } & Operation)
+  /** The actor turns back this waiting call, since its own operation waits for `caller`. */
+  | { readonly type: 'call.cycle'; readonly actor: string; readonly request: string; readonly caller: string };
+
+export const MISMATCH_REMEDY = 'make the same calls in every run, and get values from outside of Kelpie through ctx.record';
+
+export function mismatchText({ actor, target, operation, how }: CallMismatch): string {
   const call = `${operation} of ${target}`;
   const difference = {
-    changed: `calls ${call} with another operation or argument than before${isRejected ? '' : ', and gets the result of the earlier call'}`,
+    changed: `calls ${call} with another operation or argument than before`,
     replaced: `calls another actor where it called ${call} before`,
-    omitted: `returns without its earlier call of ${call}, which is not undone`,
+    omitted: `ends without its earlier call of ${call}, which is not undone`,
     skipped: `succeeds without its earlier call of ${call}, which may have taken effect`,
   }[how];
   return `${actor} runs again and ${difference}`;
 }
+
+export const REPEAT_SENTENCES: Sentences<RepeatEvent> = {
+  'call.mismatch': mismatchText,
+  'operation.interrupt': ({ actor, operation, code }) => `${operation} of ${actor} is interrupted after a possible effect: ${code}`,
+  'operation.resume': ({ actor, operation }) => `${actor} continues its unfinished ${operation}`,
+  'operation.finish': ({ actor, operation, outcome }) => `${actor} has finished its interrupted ${operation}: ${outcome}`,
+  'operation.stall': ({ actor, operation, code }) => `${operation} of ${actor} stalls, and waits for an operator: ${code}`,
+  'operation.drop': ({ actor, operation }) => `drops the stalled ${operation} of ${actor}`,
+  'call.cycle': ({ actor, caller }) => `${actor} turns back a call of ${caller}, since they wait for each other`,
+};

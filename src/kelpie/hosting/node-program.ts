@@ -7,6 +7,7 @@ import { ConfigError, type NodeConfig } from '../../real/node-config.js';
 import { serviceAddresses } from '../../real/platform.js';
 import { actorTypes } from './actor-modules.js';
 import { prepareHttpFront } from './http-front/open-front.js';
+import { replaceOrdinaryInputs } from './ordinary-inputs.js';
 import { inField, runtimeSettings } from './runtime-settings.js';
 import type { NodeProgram } from './serve-node.js';
 
@@ -37,6 +38,7 @@ export async function nodeProgram(source: string, config: NodeConfig, actors: re
   return {
     config,
     settings: runtimeSettings(source, config),
+    withInputs: replaceOrdinaryInputs(),
     actors: await actorTypes(source, actors, sandboxes !== undefined),
     openFront: await prepareHttpFront(source, config),
   };

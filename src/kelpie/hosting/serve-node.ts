@@ -10,6 +10,8 @@ import { LocalCaller } from '../calls/local-caller.js';
 import { KelpieNode } from '../node.js';
 import type { NodeAccess } from '../node-service.js';
 import { correctParts } from '../parts.js';
+import type { WithInputs } from '../repeats/recorded-inputs.js';
+import { type StalledOperations, stalledOperations } from '../repeats/stalled-operations.js';
 import { SandboxNode } from '../sandboxes/sandbox-node.js';
 import type { Micros, NodeId } from '../../core/ports.js';
 import { deferred } from '../../real/deferred.js';
@@ -29,6 +31,7 @@ export type NodeEnd = StopOutcome | { readonly kind: 'not-admitted'; readonly re
 export interface ServedNode {
   /** Calls actors from the program of the node. Undefined when the node was asked to stop before it served. */
   readonly caller: LocalCaller | undefined;
+  readonly stalled: StalledOperations | undefined;
   /** Resolves when the node has stopped. Its platform is still open then. */
   readonly ended: Promise<NodeEnd>;
 }
@@ -37,6 +40,7 @@ export interface NodeProgram {
   readonly config: NodeConfig;
   readonly settings: RuntimeSettings;
   readonly actors: readonly ActorType[];
+  readonly withInputs: WithInputs;
   /** Undefined for a node without an HTTP front. */
   readonly openFront: OpenHttpFront | undefined;
 }
@@ -62,14 +66,17 @@ function otherStore(peer: NodeId, { database }: NodeConfig): NodeEnd {
 }
 
 /** Starts a node. Resolves when it serves and its first attempt to join the cluster has ended, or when it has been asked to stop before. */
-export async function serveNode(platform: RealPlatform, { config, settings, actors: own, openFront }: NodeProgram): Promise<ServedNode> {
+export async function serveNode(
+  platform: RealPlatform,
+  { config, settings, actors: own, openFront, withInputs }: NodeProgram,
+): Promise<ServedNode> {
   const { log } = platform.tracer;
   const home = await homeIn(config.dataDirectory);
   const agents = new AgentNode(platform, correctParts, settings.agents);
   const sandboxes = config.sandboxes === undefined ? undefined : new SandboxNode({ ...settings.sandboxPool });
   const actors = [...own, ...agents.actors, ...(sandboxes?.actors ?? [])];
   let access: NodeAccess | undefined;
-  const { stopMicrosMax, strictCalls, waitingBytesMax = defaultWaitingBytes(), actorBytesMax = defaultActorBytes() } = config;
+  const { stopMicrosMax, waitingBytesMax = defaultWaitingBytes(), actorBytesMax = defaultActorBytes() } = config;
   const front = await openFront?.(platform, waitingBytesMax);
   const peers = Object.keys(config.peers);
   const storeCheck = new StoreCheck(peers);
@@ -96,7 +103,7 @@ export async function serveNode(platform: RealPlatform, { config, settings, acto
     stopMicrosMax,
     waitingBytesMax,
     actorBytesMax,
-    strictCalls,
+    withInputs,
   });
   const counters = logCounters(platform);
   try {
@@ -131,7 +138,7 @@ export async function serveNode(platform: RealPlatform, { config, settings, acto
     log[outcome.kind === 'clean' ? 'info' : 'error']({ outcome }, 'stopped');
     return outcome;
   };
-  return { caller: access === undefined ? undefined : new LocalCaller(access), ended: ended() };
+  return { caller: access && new LocalCaller(access), stalled: access && stalledOperations(access), ended: ended() };
 }
 
 /** Logs the counters once a minute. */

@@ -8,6 +8,7 @@ import { isObject } from '../../core/values.js';
 import { checkNodeConfig, ConfigError, type NodeSettings } from '../../real/node-config.js';
 import { realPlatform } from '../../real/platform.js';
 import type { PeerAddress } from '../../real/tcp-transport.js';
+import type { StalledOperations } from '../repeats/stalled-operations.js';
 import { nodeProgram } from './node-program.js';
 import { type NodeEnd, serveNode } from './serve-node.js';
 
@@ -29,6 +30,8 @@ export interface RunningNode extends Calls {
   readonly name: NodeId;
   /** Where the other nodes and clients reach it. */
   readonly address: PeerAddress;
+  /** The operations that have had effects and that Kelpie no longer retries. */
+  readonly stalled: StalledOperations;
   /** Resolves when the node has stopped and closed everything, even when no member let it into the cluster (`not-admitted`). */
   readonly ended: Promise<NodeEnd>;
   /** Shuts down gracefully: lets accepted calls run for up to `drainMicros`, and releases its actors. Resolves as `ended` does. */
@@ -60,7 +63,7 @@ export async function startHere(options: NodeOptions): Promise<RunningNode> {
     }
   };
   const ended = closing();
-  if (served.caller === undefined) {
+  if (served.caller === undefined || served.stalled === undefined) {
     const end = await ended;
     if (end.kind === 'not-admitted')
       throw new KelpieError('shutting-down', `node ${config.node} was stopped before it served: ${end.reason}`);
@@ -68,6 +71,7 @@ export async function startHere(options: NodeOptions): Promise<RunningNode> {
   }
   return {
     ...callsThrough(served.caller, platform.clock),
+    stalled: served.stalled,
     name: config.node,
     address: platform.transport.address ?? config.listen,
     ended,

@@ -6,6 +6,9 @@ import type { Actor, ActorContext, Reminder } from '../actor/actor.js';
 import type { Call, DueReminder } from '../calls/call.js';
 import { KelpieError } from '../values/errors.js';
 import type { Execution, Executor, Task } from '../actor/execution.js';
+import type { Json } from '../values/json.js';
+import { fromStoredText, toStoredText } from '../values/stored-values.js';
+import type { StoredJournal } from '../repeats/stored-journal.js';
 import type { Runtime } from '../runtime.js';
 import type { InvocationReminders } from './invocation-reminders.js';
 
@@ -31,6 +34,11 @@ function watched(reminder: Reminder, watch: { hasReadFailures: boolean }): Remin
   return Object.defineProperties({ ...reminder }, { failures: { get }, toJSON: { value: toJSON } });
 }
 
+/** The due time that an operator retries after it has stalled. */
+function detachedIn({ details: { firing, isDetached } }: StoredJournal): Reminder | undefined {
+  return isDetached && firing && { ...firing, payload: fromStoredText(firing.payload) as Json };
+}
+
 export async function serveReminder(
   { emitter }: Runtime,
   executor: Executor,
@@ -42,17 +50,21 @@ export async function serveReminder(
   const watch = { hasReadFailures: false };
   const done = await executor.execute({
     ...task,
-    async code(ctx) {
+    async code(ctx, journal) {
       if (instance.onReminder === undefined) {
         throw new KelpieError('invalid-argument', `${actor.key} cannot serve reminder ${name}: its type has no onReminder`);
       }
-      const reminder = await remindersOf(ctx).take(due);
-      if (reminder !== undefined) await instance.onReminder(ctx, reminder.everyMicros === null ? reminder : watched(reminder, watch));
+      const reminder = (await remindersOf(ctx).take(due)) ?? detachedIn(journal);
+      if (reminder === undefined) return;
+      journal.details = { ...journal.details, firing: { ...reminder, payload: toStoredText(reminder.payload, `reminder ${name}`) } };
+      await instance.onReminder(ctx, watched(reminder, watch));
     },
+    // The reminder has pauses of its own, in which other calls are served.
+    afterThrow: (isFinal, { details }) => (details.isDetached === true || (isFinal && !watch.hasReadFailures) ? 'stalls' : 'ends'),
   });
   // A call for a reminder that is no longer due commits nothing.
   if (done.kind === 'done' && done.commit !== null) emitter.count('reminders');
-  if (done.kind !== 'failed') return done;
+  if (done.kind !== 'failed' || done.fate === 'continues') return done;
   emitter.count('reminders.failed');
   emitter.emit(
     {
@@ -68,7 +80,8 @@ export async function serveReminder(
   );
   // Code that was stopped may still run.
   await executor.codeEnded;
-  const isFinal = done.remains === 'final' && !watch.hasReadFailures;
-  await executor.execute(hook((ctx) => remindersOf(ctx).postpone(due, done.error, isFinal)));
+  await executor.execute(
+    hook((ctx) => (done.fate === 'stalls' ? remindersOf(ctx).detach(due) : remindersOf(ctx).postpone(due, done.error))),
+  );
   return done;
 }

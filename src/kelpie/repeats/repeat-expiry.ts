@@ -4,10 +4,10 @@ import { decodeReminder, reminderKeys } from '../reminders/reminder-records.js';
 import type { StoreRuntime } from '../runtime.js';
 import { ActorKeys, type KeySpan, nextKey } from '../storage/keys.js';
 import { encodeRecord } from '../storage/sealed.js';
-import { inTransaction } from '../storage/store.js';
+import { inTransaction, readRange } from '../storage/store.js';
 import { KelpieError } from '../values/errors.js';
 import { fromUtf8 } from '../values/json.js';
-import { dueTimeIn, journalAt, repeatKeys, withoutSuffix } from './repeat-keys.js';
+import { dueTimeIn, isReceipt, journalAt, repeatKeys, withoutSuffix } from './repeat-keys.js';
 import { decodeHeader } from './stored-journal.js';
 import { batchSize } from '../buggify.js';
 
@@ -33,7 +33,7 @@ async function visitPage(runtime: StoreRuntime, { begin, end }: KeySpan, visit: 
     runtime.emitter.assert(items.length <= limit, 'one transaction visits a bounded number of journals');
     const visitOne = async (item: KeyValue): Promise<void> => {
       try {
-        if (withoutSuffix(item.key).length === item.key.length) await visit(transaction, item);
+        await visit(transaction, item);
       } catch (error) {
         if (!(error instanceof KelpieError)) throw error;
         // A damaged record must not hold up the others.
@@ -49,15 +49,27 @@ async function visitPage(runtime: StoreRuntime, { begin, end }: KeySpan, visit: 
 
 /** A due time that has ended never returns, so a snapshot is enough. */
 async function expireDueTime(transaction: Transaction, { key }: KeyValue): Promise<void> {
+  if (withoutSuffix(key).length < key.length) return;
   const dueTime = dueTimeIn(key);
   const { owner, name, plannedBy } = dueTime;
   const stored = await transaction.snapshot.get(reminderKeys.record({ keys: new ActorKeys(owner) }, name));
   if (stored !== undefined && decodeReminder(stored, name, owner).plannedBy === plannedBy) return;
+  const pins = repeatKeys.pins(dueTime);
+  if ((await readRange(transaction, pins.begin, pins.end, 1)).length > 0) return;
   const { begin, end } = repeatKeys.of(dueTime);
   transaction.clearRange(begin, end);
 }
 
-function expireJournal({ clusterClock }: StoreRuntime, transaction: Transaction, { key, value }: KeyValue): void {
+/** A call that commits after the end of its caller leaves a receipt without a journal. */
+async function expireReceipt(transaction: Transaction, key: Bytes): Promise<void> {
+  const journal = withoutSuffix(key);
+  if (!isReceipt(key, journal) || (await transaction.snapshot.get(journal)) !== undefined) return;
+  transaction.addReadConflictRange(journal, nextKey(journal));
+  transaction.clearRange(journal, journalAt(journal).end);
+}
+
+function expireJournal({ clusterClock }: StoreRuntime, transaction: Transaction, { key, value }: KeyValue): Promise<void> | void {
+  if (withoutSuffix(key).length < key.length) return expireReceipt(transaction, key);
   const header = decodeHeader(value, fromUtf8(key));
   if (header.stamp !== undefined && clusterClock.since(header.stamp) < header.keptMicros) return;
   transaction.addReadConflictRange(key, nextKey(key));

@@ -1,13 +1,16 @@
 /**
  * Keys of what is kept for operations that run again.
  *
- *     kelpie/expiry/calls/{actor}/{request}       journal of calls; its entries follow this key and a zero byte
+ *     kelpie/expiry/calls/{actor}/{request}       journal of calls; its entries, its argument and its receipts follow this key and a zero byte
  *     kelpie/expiry/reminders/{owner}/{name}/{plannedBy}/{actor}/calls/{request}     the same, for work that a reminder has begun
- *     kelpie/expiry/reminders/{owner}/{name}/{plannedBy}/{actor}/done/{request}      copy of an outcome, with chunks and digest
+ *     kelpie/expiry/reminders/{owner}/{name}/{plannedBy}/{actor}/done/{request}      receipt, with chunks and digest
+ *     kelpie/expiry/reminders/{owner}/{name}/{plannedBy}/{byte 1}{actor}/{request}   pin: this journal is unfinished or stalled
+ *
+ * A receipt is a copy of the outcome of a call with an effect. It lasts as long as the caller's journal, however late the caller asks again.
  */
 import type { Bytes } from '../../core/ports.js';
 import type { Call } from '../calls/call.js';
-import { join, type KeySpan, repeatPrefixes, span } from '../storage/keys.js';
+import { join, type KeySpan, nextKey, repeatPrefixes, span } from '../storage/keys.js';
 import { type ActorKey, parseActorKey, type RequestId } from '../values/ids.js';
 import { fromUtf8, utf8 } from '../values/json.js';
 
@@ -19,6 +22,9 @@ export interface DueTime {
 }
 
 const { JOURNALS, DUE_TIMES } = repeatPrefixes;
+const PIN = '\u0001';
+/** No number of a call begins with this byte. */
+const RECEIPT = Uint8Array.of(254);
 /** See `reminderRequest` and `callPrefixOf`. */
 const OF_A_REMINDER = /^reminder\/([\w.-]+)\/(\d{1,15})\//;
 
@@ -44,6 +50,8 @@ export function dueTimeIn(key: Bytes): DueTime {
   return { owner: parseActorKey(owner).key, name, plannedBy: Number(plannedBy) };
 }
 
+export const isReceipt = (key: Bytes, journal: Bytes): boolean => key[journal.length + 1] === RECEIPT[0];
+
 /** A journal with its entries. */
 export const journalAt = (key: Bytes): KeySpan => ({ begin: key, end: join(key, Uint8Array.of(1)) });
 
@@ -51,7 +59,16 @@ export const repeatKeys = {
   journals: span(utf8(JOURNALS)),
   dueTimes: span(utf8(DUE_TIMES)),
   of: (dueTime: DueTime): KeySpan => span(utf8(prefixOf(dueTime))),
-  outcome: (dueTime: DueTime, actor: ActorKey, request: RequestId): Bytes => utf8(`${prefixOf(dueTime)}${actor}/done/${request}`),
+  pins: (dueTime: DueTime): KeySpan => span(utf8(`${prefixOf(dueTime)}${PIN}`)),
+  pin: (dueTime: DueTime, actor: ActorKey, request: RequestId): Bytes => utf8(`${prefixOf(dueTime)}${PIN}${actor}/${request}`),
+  /** Undefined for a call whose sender has no stored journal. */
+  receipt(call: Call): Bytes | undefined {
+    const { actor, request, chain, callerRequest } = call;
+    const dueTime = dueTimeOf(call);
+    if (dueTime !== undefined) return utf8(`${prefixOf(dueTime)}${actor.key}/done/${request}`);
+    if (callerRequest === undefined) return undefined;
+    return join(nextKey(utf8(`${JOURNALS}${chain.at(-1)}/${callerRequest}`)), RECEIPT, utf8(`${actor.key}/${request}`));
+  },
   journal(call: Call): KeySpan {
     const { actor, request } = call;
     const dueTime = dueTimeOf(call);

@@ -4,9 +4,15 @@
  */
 import type { CallResponse, OutgoingCall, Remains } from '../calls/call.js';
 import { KelpieError } from '../values/errors.js';
-import type { RequestId } from '../values/ids.js';
-import { renamed, type Send } from './call-rule.js';
+import { type RequestId, requestId } from '../values/ids.js';
 import { type JournalEntry, withNextId } from './journal-entries.js';
+
+/** Errors: any `KelpieError`. */
+export type Send = (call: OutgoingCall) => Promise<CallResponse>;
+
+/** The call under the id that its entry gives it. */
+export const renamed = (call: OutgoingCall, { undone }: JournalEntry): OutgoingCall =>
+  undone === undefined ? call : { ...call, request: requestId(`${call.request}.${undone}`) };
 
 /** A call that the journal cannot answer. */
 export interface Attempt {

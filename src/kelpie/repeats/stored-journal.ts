@@ -7,12 +7,28 @@ import { type KeySpan, nextKey } from '../storage/keys.js';
 import { RESERVE_SHARE } from '../storage/reserve.js';
 import { decodeRecord, encodeRecord } from '../storage/sealed.js';
 import { inTransaction } from '../storage/store.js';
+import { upgradedJournal } from '../storage/upgrade.js';
 import { KelpieError } from '../values/errors.js';
-import { hasEffect, isLong, type JournalEntry, readEntries, shortened, wholeEntry, writeEntry } from './journal-entries.js';
+import {
+  binds,
+  hasEffect,
+  isLong,
+  type JournalEntry,
+  readEntries,
+  shortened,
+  wholeEntry,
+  writeArgument,
+  writeEntry,
+} from './journal-entries.js';
 import { Records } from './records.js';
 import { dueTimeOf, repeatKeys } from './repeat-keys.js';
-import { fromStored, toStored } from './undone-calls.js';
-import { upgradedJournal } from '../storage/upgrade.js';
+import { recordOf, type Stall, unfinishedKeys, type UnfinishedRecord } from './unfinished-records.js';
+
+/**
+ * `open`: the operation is unfinished. `stalled`: it waits for an operator. `ended`: it has thrown, and the journal is kept for repeats of its
+ * request.
+ */
+export type JournalState = 'absent' | 'open' | 'stalled' | 'ended';
 
 export interface JournalHeader {
   readonly entries: number;
@@ -20,12 +36,21 @@ export interface JournalHeader {
   readonly keptMicros: Micros;
   /** Absent if the node had not read that clock yet. */
   readonly stamp?: Micros | undefined;
+  /** `ended` when absent. */
+  readonly state?: JournalState;
 }
 
 const HEADER = { entries: 'number', keptMicros: 'number' } as const;
 
+/** The called actors may keep a result for several times `outcomeKeptMicros`. A run that found it without the journal would miss its refund. */
+export const KEPT_FACTOR = 24;
+/** So many entries fit into one transaction, together with all long ones. */
+const ENTRIES_PER_TRANSACTION = 1_000;
+const LISTED_EFFECTS_MAX = 50;
+const LISTED_ERROR_LENGTH_MAX = 1_000;
+
 /** Errors: `corrupted`. */
-export const decodeHeader = (stored: Bytes, name: string): JournalHeader => decodeRecord<JournalHeader>(stored, name, HEADER);
+export const decodeHeader = (bytes: Bytes, name: string): JournalHeader => decodeRecord<JournalHeader>(bytes, name, HEADER);
 
 /** `fence` is that of commits. */
 export type JournalRuntime = Runtime<{
@@ -34,19 +59,25 @@ export type JournalRuntime = Runtime<{
 }>;
 
 export class StoredJournal {
+  /** What the record of the operation has besides its call. */
+  details: Pick<UnfinishedRecord, 'firing' | 'isDetached'> = {};
   readonly #runtime: JournalRuntime;
   readonly #held: HeldClaim;
   readonly #call: Call | null;
   #entries: JournalEntry[] = [];
-  /** What this object has written. A write of an earlier run may land after the load, so the first save writes all entries. */
-  #written: readonly JournalEntry[] = [];
+  /** The numbers of the entries that the next save writes. */
+  readonly #unsaved = new Set<number>();
   /** The sizes of the long entries, by their numbers. */
   #longBytes: Map<number, number> | undefined;
   #saving: Promise<unknown> | undefined;
-  #mayBeStored = false;
+  /** What the next save writes. */
+  #state: JournalState = 'absent';
+  /** What the database has. Undefined after a save that may still be applied. */
+  #storedState: JournalState | undefined = 'absent';
+  /** How many entries the stored header counts. */
+  #storedCount = 0;
+  #stall: Stall | undefined;
   #records: Records | undefined;
-  /** Its request is over, so the late result of a record must not bring it back. */
-  isDeleted = false;
 
   /** @param call null for a hook, whose ids no later activation repeats. Its journal stays in memory. */
   constructor(runtime: JournalRuntime, held: HeldClaim, call: Call | null) {
@@ -60,26 +91,34 @@ export class StoredJournal {
     return this.#entries;
   }
 
+  get state(): JournalState {
+    return this.#state;
+  }
+
   get records(): Records {
     return (this.#records ??= new Records(this.#runtime, this));
   }
 
   get recordsEnded(): Promise<unknown> | undefined {
-    return this.isDeleted ? undefined : this.#records?.ended;
+    return this.#records?.ended;
   }
 
   get entriesMax(): number {
     return this.#runtime.capacities.journaledCalls;
   }
 
-  /** Of the long entries together. */
+  /** The limit for all long entries together. */
   get bytesMax(): number {
     return this.#runtime.capacities.journalBytes;
   }
 
-  /** Whether a call of any run may have changed something. Those beyond `entriesMax` are unknown. */
+  /** How many calls a later run must repeat: all up to the last that may have changed something. */
+  get boundCalls(): number {
+    return 1 + this.#entries.findLastIndex(hasEffect);
+  }
+
   get hasEffect(): boolean {
-    return this.#entries.length >= this.entriesMax || this.#entries.some(hasEffect);
+    return this.#entries.some(hasEffect);
   }
 
   /** Whether the task is `onReminder` itself. */
@@ -87,35 +126,33 @@ export class StoredJournal {
     return this.#call?.reminder !== undefined;
   }
 
-  /** Whether a reminder has begun the work. The called actors then keep the results of their effects as long as this journal. */
-  get isOfReminder(): boolean {
-    return this.#call !== null && dueTimeOf(this.#call) !== undefined;
+  /** All that may be stored for it. */
+  get keys(): readonly KeySpan[] {
+    const call = this.#call;
+    if (call === null || (this.#state === 'absent' && this.#storedState === 'absent')) return [];
+    return [repeatKeys.journal(call), ...markersOf(call).map((begin) => ({ begin, end: nextKey(begin) }))];
   }
 
-  /** Undefined if nothing is stored. */
-  get keys(): KeySpan | undefined {
-    return this.#mayBeStored && this.#call !== null ? repeatKeys.journal(this.#call) : undefined;
-  }
-
-  /** Whether it is that of `ctx.record`. No actor can call itself. */
+  /** Whether it is the entry of `ctx.record`. No actor can call itself. */
   isRecord({ target }: JournalEntry): boolean {
     return target === this.#held.actor.key;
   }
 
   /** Shortens an entry for which there is no room. */
   set(number: number, entry: JournalEntry): void {
-    this.#runtime.emitter.assert(number >= 0 && number < this.entriesMax, 'a journal has a bounded number of calls', this.#held.actor.key);
-    this.#runtime.emitter.assert(
-      (entry.undone ?? 0) >= (this.#entries[number]?.undone ?? 0),
-      'a call never returns to an earlier id',
-      this.#held.actor.key,
-    );
-    this.#runtime.emitter.assert(
-      entry.result === undefined || (entry.error === undefined && entry.mayHaveEffect),
-      'a call with a result has not failed',
-      this.#held.actor.key,
-    );
+    this.#assert(number >= 0 && number <= this.#entries.length, 'a journal has no gap');
+    this.#assert((entry.undone ?? 0) >= (this.#entries[number]?.undone ?? 0), 'a call never returns to an earlier id');
+    this.#assert(entry.result === undefined || (entry.error === undefined && entry.mayHaveEffect), 'a call with a result has not failed');
     this.#entries[number] = this.#fits(number, entry) ? entry : shortened(entry);
+    this.#unsaved.add(number);
+  }
+
+  /** A hook that has given way gets the same inputs and records. `HookCalls` keeps its calls, so they bind nothing here. */
+  releaseCalls(): void {
+    for (const [number, entry] of this.#entries.entries()) {
+      const { target, operation, inputs, undone } = entry;
+      if (!this.isRecord(entry)) this.set(number, { target, operation, inputs, undone, mayHaveEffect: false });
+    }
   }
 
   /** Counts the entry if it does. */
@@ -129,59 +166,144 @@ export class StoredJournal {
     return fits;
   }
 
-  /** Does nothing to a journal that an earlier task has handed over. Errors: `corrupted`, and those of the database. */
+  /** Does nothing to a journal that is in memory already. Errors: `corrupted`, and those of the database. */
   async load(transaction: Transaction): Promise<void> {
-    if (this.#call === null || this.#mayBeStored) return;
+    if (this.#call === null || this.#state !== 'absent') return;
     const { begin } = repeatKeys.journal(this.#call);
-    const stored = await transaction.get(begin);
-    if (stored === undefined) return;
-    const name = nameOf(this.#call);
-    const count = decodeHeader(stored, name).entries;
-    const entries = upgradedJournal(await readEntries(transaction, begin, count, name)).map(fromStored);
-    this.#runtime.emitter.assert(entries.length === count, 'a stored journal has all its entries', this.#held.actor.key);
+    const bytes = await transaction.get(begin);
+    if (bytes === undefined) return;
+    const name = journalName(this.#call);
+    const { entries: count, state = 'ended' } = decodeHeader(bytes, name);
+    const entries = upgradedJournal(await readEntries(transaction, begin, count, name));
+    this.#assert(entries.length === count, 'a stored journal has all its entries');
     this.#entries = entries.map((entry, number) => (this.#fits(number, entry) ? entry : shortened(entry)));
-    this.#mayBeStored = true;
+    // A save of an earlier run may be applied after this read. It changes no call that has a bound outcome.
+    const bound = this.boundCalls;
+    for (const [number, { result, error }] of entries.entries())
+      if (number >= bound || (result ?? error) === undefined) this.#unsaved.add(number);
+    this.#state = state;
+    this.#storedState = undefined;
+    this.#storedCount = count;
   }
 
-  /** Saves run one at a time, so calls that begin together share a transaction. One after `isDeleted` deletes. Errors: `store-unavailable`, `lease-lost`. */
-  save(keptMicros: Micros): Promise<void> {
+  /** Saves the entries, and marks the operation as unfinished. This and the next three methods fail like `save`. */
+  open(): Promise<void> {
+    return this.#enter('open');
+  }
+
+  /** A journal that binds no repeat is deleted. */
+  end(): Promise<void> {
+    return this.#enter(this.#entries.some((entry) => binds(entry) || entry.undone !== undefined) ? 'ended' : 'absent');
+  }
+
+  delete(): Promise<void> {
+    this.#storedState = undefined;
+    return this.#enter('absent');
+  }
+
+  async stall({ code, message }: KelpieError): Promise<Stall> {
+    const effects = this.#entries.filter(hasEffect);
+    const stall = {
+      error: { code, message: message.slice(0, LISTED_ERROR_LENGTH_MAX) },
+      effects: effects
+        .slice(0, LISTED_EFFECTS_MAX)
+        .map(({ target, operation, result }) => ({ actor: target, operation, isCertain: result !== undefined })),
+      effectCount: effects.length,
+      stalledMicros: this.#runtime.platform.clock.wallMicros(),
+    };
+    this.#stall = stall;
+    this.#storedState = undefined;
+    await this.#enter('stalled');
+    return stall;
+  }
+
+  /** The end of the operation could not be stored, so it is still unfinished. */
+  reopen(): void {
+    this.#state = 'open';
+  }
+
+  /** The commit of the operation has deleted `keys`. */
+  noteDeleted(): void {
+    this.#state = 'absent';
+    this.#storedState = 'absent';
+  }
+
+  #enter(state: JournalState): Promise<void> {
+    if (this.#call !== null) this.#state = state;
+    return this.save();
+  }
+
+  /** Saves run one at a time, so calls that begin together share a transaction. Errors: `store-unavailable`, `lease-lost`. */
+  save(): Promise<void> {
     const call = this.#call;
     if (call === null) return Promise.resolve();
-    this.#mayBeStored = true;
-    const saved = Promise.resolve(this.#saving).then(() => this.#write(call, keptMicros));
+    const saved = Promise.resolve(this.#saving).then(async () => {
+      while (this.#state !== this.#storedState || (this.#state !== 'absent' && this.#unsaved.size > 0)) await this.#writePage(call);
+    });
     this.#saving = saved.catch(() => undefined);
     return saved;
   }
 
-  async #write(call: Call, keptMicros: Micros): Promise<void> {
-    const { parts, clusterClock, capacities } = this.#runtime;
-    const entries = [...this.#entries];
-    const changed = [...entries.entries()].filter(([number, entry]) => entry !== this.#written[number]);
-    if (changed.length === 0 && !this.isDeleted) return;
-    this.#runtime.emitter.assert(
-      keptMicros >= this.#runtime.config.outcomeKeptMicros,
-      'a journal is kept at least as long as the results of its calls',
-      this.#held.actor.key,
-    );
-    this.#runtime.emitter.assert(
-      entries.every((entry) => typeof entry === 'object'),
-      'a journal has no gap',
-      this.#held.actor.key,
-    );
+  async #writePage(call: Call): Promise<void> {
+    const { parts, capacities } = this.#runtime;
     const { begin, end } = repeatKeys.journal(call);
-    await inTransaction(this.#runtime, nameOf(call), async (transaction) => {
+    const state = this.#state;
+    const hasChanged = state !== this.#storedState;
+    const numbers = [...this.#unsaved].sort((a, b) => a - b);
+    const page = numbers.slice(0, ENTRIES_PER_TRANSACTION).map((number) => [number, this.#entries[number] as JournalEntry] as const);
+    // The header counts no entry that may not be stored yet.
+    const firstUnwritten = numbers[ENTRIES_PER_TRANSACTION] ?? this.#entries.length;
+    const header = this.#header(Math.max(firstUnwritten, this.#storedCount), state);
+    this.#storedState = undefined;
+    await inTransaction(this.#runtime, journalName(call), async (transaction) => {
       if ((await parts.fence(transaction, this.#held)) !== undefined) {
-        throw new KelpieError('lease-lost', `${nameOf(call)}: this node no longer has the actor`);
+        throw new KelpieError('lease-lost', `${journalName(call)}: this node no longer has the actor`);
       }
-      // A save that was given up must not land after a later one, or after the deletion.
+      // A save that was given up must not be applied after a later one, or after the deletion.
       transaction.addReadConflictRange(begin, nextKey(begin));
-      if (this.isDeleted) return transaction.clearRange(begin, end);
+      if (hasChanged) this.#writeState(transaction, call, state);
+      if (state === 'absent') return transaction.clearRange(begin, end);
       transaction.useReserve?.(RESERVE_SHARE.reads);
-      transaction.set(begin, encodeRecord({ entries: entries.length, keptMicros, stamp: clusterClock.stamp() } satisfies JournalHeader));
-      for (const [number, entry] of changed) writeEntry(transaction, begin, number, toStored(entry), capacities.chunkBytes);
+      transaction.set(begin, encodeRecord(header));
+      for (const [number, entry] of page) writeEntry(transaction, begin, number, entry, capacities.chunkBytes);
     });
-    this.#written = entries;
+    this.#storedState = state;
+    this.#storedCount = state === 'absent' ? 0 : header.entries;
+    for (const [number, entry] of page) if (this.#entries[number] === entry) this.#unsaved.delete(number);
+  }
+
+  #header(entries: number, state: JournalState): JournalHeader {
+    const { config, clusterClock } = this.#runtime;
+    const keptMicros = state === 'ended' ? KEPT_FACTOR * config.outcomeKeptMicros : Number.MAX_SAFE_INTEGER;
+    return { entries, keptMicros, stamp: clusterClock.stamp(), state };
+  }
+
+  #writeState(transaction: Transaction, call: Call, state: JournalState): void {
+    const [unfinished, stalled, ...pins] = markersOf(call);
+    const isKept = state === 'open' || state === 'stalled';
+    const record = { ...recordOf(call), ...this.details };
+    if (state === 'open') transaction.set(unfinished, encodeRecord(record));
+    else transaction.clear(unfinished);
+    if (state === 'stalled') transaction.set(stalled, encodeRecord({ ...record, ...this.#stall }));
+    else transaction.clear(stalled);
+    for (const pin of pins) {
+      if (isKept) transaction.set(pin, encodeRecord({}));
+      else transaction.clear(pin);
+    }
+    writeArgument(transaction, repeatKeys.journal(call).begin, isKept ? call.payload : undefined, this.#runtime.capacities.chunkBytes);
+  }
+
+  #assert(holds: boolean, statement: string): void {
+    this.#runtime.emitter.assert(holds, statement, this.#held.actor.key);
   }
 }
 
-const nameOf = ({ request, actor }: Call): string => `journal of the calls of request ${request} of ${actor.key}`;
+/** The keys outside of the journal that show its state. */
+function markersOf(call: Call): readonly [unfinished: Bytes, stalled: Bytes, ...pins: Bytes[]] {
+  const { actor, request } = call;
+  const dueTime = dueTimeOf(call);
+  const pins = dueTime === undefined ? [] : [repeatKeys.pin(dueTime, actor.key, request)];
+  return [unfinishedKeys.unfinished(actor.key, request), unfinishedKeys.stalled(actor.key, request), ...pins];
+}
+
+export const journalName = ({ request, actor }: Call): string => `journal of the calls of request ${request} of ${actor.key}`;

@@ -23,6 +23,8 @@ export interface KelpieConfig {
   readonly leaseSkewMicros: Micros;
   /** Longest time of a call on this node, waiting included. */
   readonly invocationMicros: Micros;
+  /** How long an actor retries an interrupted operation that keeps failing, before the operation stalls and other calls go on. */
+  readonly finishMicros: Micros;
   /** An actor without calls for this long is deactivated, unless its type has a setting of its own. */
   readonly idleMicros: Micros;
   /** Calls that may wait for one actor. */
@@ -35,7 +37,7 @@ export interface KelpieConfig {
   readonly hops: number;
   /** How deep calls between actors may be nested. */
   readonly callDepth: number;
-  /** Calls to other actors that one actor may have open. */
+  /** Calls to other actors that one actor may have open. Further ones wait. */
   readonly callsInFlight: number;
   /** How long a stopping node lets accepted calls run, and how long the next call of an actor waits for code that was stopped. */
   readonly drainMicros: Micros;
@@ -73,6 +75,7 @@ export const DEFAULT_CONFIG: KelpieConfig = {
   leaseGraceMicros: limits.LEASE_GRACE_MICROS,
   leaseSkewMicros: limits.LEASE_SKEW_MICROS,
   invocationMicros: limits.INVOCATION_MICROS_MAX,
+  finishMicros: limits.FINISH_MICROS_DEFAULT,
   idleMicros: limits.IDLE_MICROS_DEFAULT,
   pendingPerActor: limits.PENDING_PER_ACTOR_MAX,
   mailbox: limits.MAILBOX_MAX,
@@ -102,6 +105,7 @@ const RANGES: Ranges<Exclude<keyof KelpieConfig, 'placement'>> = {
   leaseGraceMicros: [0, limits.LEASE_MICROS],
   leaseSkewMicros: [0, limits.LEASE_MICROS],
   invocationMicros: [1, limits.INVOCATION_MICROS_MAX],
+  finishMicros: [1, limits.FINISH_MICROS_MAX],
   idleMicros: [1, limits.IDLE_MICROS_MAX],
   pendingPerActor: [1, limits.PENDING_PER_ACTOR_MAX],
   mailbox: [1, limits.MAILBOX_MAX],

@@ -5,6 +5,7 @@
  * - 0.7.0: `NodeRecord.home`, and `witnesses` of the cluster's clock.
  * - 0.8.0: the digest of a nested call's outcome, and its copy under the due time of a reminder.
  * - 0.9.0: `JournalEntry.after`.
+ * - 0.11.0: `JournalHeader.state`, and the receipts and the argument in a journal.
  * - Others: `Head.epochBegan`, `EpochClock.began`, `Work.turn`, the last two members of `NamedTrial`, and the stamps of terms.
  */
 import type { Bytes, Transaction } from '../../core/ports.js';
@@ -19,16 +20,32 @@ export const isRepeatable = (todo: { readonly repeatable: boolean; readonly repe
   todo.repeatableWithNonce ?? todo.repeatable;
 
 interface Entry {
+  readonly mayHaveEffect: boolean;
+  readonly isRead?: true;
+  readonly digest?: string;
   readonly undone?: number | undefined;
+  /** The call, or its exact inverse. It is stored as one without an effect, under its next id. */
   readonly isCanceled?: true;
   readonly error?: unknown;
 }
 
-/** A node of 0.8.0 repeated no failure, but made canceled calls again under their next ids. Once it has begun, the run goes on in its way. */
+const UNKNOWN_FAILURE = { code: 'actor-error', message: 'this call has failed in an earlier run, which has acted on that' } as const;
+
+/**
+ * Without `strictCalls`, nodes up to 0.10.0 stored no digests, and errors only before an exact refund. Any other failure that was followed by a
+ * call gets an error here, so that a repeat makes its refund again and does not go on.
+ */
 export function upgradedJournal<T extends Entry>(entries: T[]): T[] {
+  // A node of 0.8.0 repeated no failure, but made canceled calls again under their next ids. Once it has begun, the run goes on in its way.
   const hasBegunAgain = entries.some(({ undone, isCanceled }) => undone !== undefined && !isCanceled);
-  if (!hasBegunAgain || !entries.some(({ isCanceled }) => isCanceled)) return entries;
-  return entries.map(({ error: _error, isCanceled: _isCanceled, ...entry }) => entry as T);
+  if (hasBegunAgain && entries.some(({ isCanceled }) => isCanceled)) {
+    return entries.map(({ error: _error, isCanceled: _isCanceled, ...entry }) => entry as T);
+  }
+  return entries.map(({ isCanceled, ...entry }, number) => {
+    if (isCanceled) return { ...entry, mayHaveEffect: true, undone: (entry.undone ?? 1) - 1 || undefined } as T;
+    const hasFailed = entry.digest === undefined && !entry.mayHaveEffect && !entry.isRead;
+    return (hasFailed && number < entries.length - 1 ? { error: UNKNOWN_FAILURE, ...entry } : entry) as T;
+  });
 }
 
 export interface ActorPass {

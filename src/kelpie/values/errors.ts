@@ -148,6 +148,17 @@ export class OutdatedCodeError extends KelpieError {
   }
 }
 
+/** A call with `onlyReads` has turned out to need a journal, and has had no effect. No caller's code gets it. */
+export class WouldWriteError extends KelpieError {
+  constructor() {
+    super('invalid-argument', 'the call was sent as a read, and is sent again to write');
+  }
+}
+
+/** Whether a call was turned back because it closed a cycle of calls. Its `chain` has the actors for which the called one waits. */
+export const isOfCycle = ({ code, chain }: Pick<KelpieError, 'code'> & { readonly chain?: unknown }): boolean =>
+  code === 'transaction-conflict' && chain !== undefined;
+
 /** Code may throw a value of its caller, such as `{ "toString": 1 }`. */
 function thrownMessage(thrown: unknown): string {
   try {

@@ -1,5 +1,6 @@
 /** What operators and their programs ask: health, metrics, and the view of the cluster. */
 import type { FastifyInstance } from 'fastify';
+import { type StalledName, type StalledOperations, stalledOperations } from '../../repeats/stalled-operations.js';
 import { KelpieError } from '../../values/errors.js';
 import { nodeId, parseActorKey } from '../../values/ids.js';
 import { clusterPage } from './cluster-page.js';
@@ -13,6 +14,15 @@ interface PageOfActors {
 }
 
 const ACTORS_MAX = 1_000;
+
+function stalledName(given: unknown): StalledName {
+  const { actor, request } = Object(given) as Readonly<Record<string, unknown>>;
+  if (typeof actor === 'string' && typeof request === 'string') return { actor, request };
+  throw new KelpieError(
+    'invalid-argument',
+    'a stalled operation is named by the strings actor and request; take both from GET /v1/stalled',
+  );
+}
 
 export function operatorRoutes(app: FastifyInstance, front: FrontAccess, metrics: Metrics): void {
   const health = () => ({ status: front.phase, node: front.node });
@@ -33,6 +43,16 @@ export function operatorRoutes(app: FastifyInstance, front: FrontAccess, metrics
   };
   app.get('/v1/cluster', () => clusterView(front.serving().access));
   app.get<PageOfActors>('/v1/cluster/actors', ({ query }) => actors(query));
+  const stalled = (): StalledOperations => stalledOperations(front.serving().access);
+  app.get<{ readonly Querystring: Partial<StalledName> }>('/v1/stalled', async ({ query: { actor, request } }) => ({
+    operations: await stalled().list((actor ?? request) === undefined ? undefined : stalledName({ actor, request })),
+  }));
+  for (const order of ['retry', 'drop'] as const) {
+    app.post(`/v1/stalled/${order}`, async ({ body }) => {
+      await stalled()[order](stalledName(body));
+      return {};
+    });
+  }
   app.get<PageOfActors>('/admin', { config: { forBrowsers: true } }, async ({ query }, reply) => {
     const [view, page] = await Promise.all([clusterView(front.serving().access), actors(query)]);
     return reply

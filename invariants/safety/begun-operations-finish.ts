@@ -1,0 +1,154 @@
+/**
+ * An operation has begun once one of its calls has committed a change, or one of its records has started. This follows from the events of the
+ * called actors, and not from the journal. Its code may then throw, which may be its end. But no crash or deadline is one.
+ */
+import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
+import type { Micros } from '../../src/core/ports.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
+import { TIME_SINCE_HEAL_TYPES, TimeSinceHeal } from '../bookkeeping/time-since-heal.js';
+
+/** Several times what a cluster needs to take over the actors of a dead node and to wake them. */
+const LATE_MICROS_MAX: Micros = 150_000_000;
+
+type Body<Type> = Extract<EventBody, { readonly type: Type }>;
+
+interface Operation {
+  readonly actor: string;
+  readonly request: string;
+  /** Its first effect. */
+  effect?: TraceEvent;
+  /** `failed`: the runtime has failed its run under `token`, and may have stored it as stalled just before its node died. */
+  state: 'running' | 'failed' | 'may-have-ended';
+  token: number;
+  /** When it last ran or was interrupted. */
+  activeMicros: Micros;
+}
+
+class FinishChecker implements Checker {
+  comparisons = 0;
+  readonly #time = new TimeSinceHeal();
+  /** By actor, and then by request. */
+  readonly #operations = new Map<string, Map<string, Operation>>();
+  /** By incarnation and actor. */
+  readonly #running = new Map<string, Operation>();
+  /** The operation that has made a call, by its target and request, and then by the commit of that call. */
+  readonly #callers = new Map<string, Operation>();
+  /** The actors that have been in a cycle of calls, and so may have let calls through. */
+  readonly #inCycles = new Set<string>();
+  #wakes = false;
+  #now: Micros = 0;
+
+  observe(event: TraceEvent): ViolationDetails | undefined {
+    this.#time.observe(event);
+    this.#now = event.at;
+    const body = bodyOf(event);
+    const running = 'actor' in body && typeof body.actor === 'string' ? this.#running.get(localKey(event, body.actor)) : undefined;
+    switch (body.type) {
+      case 'invoke.start':
+        return this.#start(event, body);
+      case 'call.start':
+        if (running !== undefined) this.#callers.set(`${body.target} ${body.request}`, running);
+        return undefined;
+      case 'record.start':
+        if (running !== undefined) running.effect ??= event;
+        return undefined;
+      case 'commit.start':
+        return this.#commit(event, body, running);
+      case 'commit.done': {
+        const caller = this.#callers.get(`${body.actor} commit ${body.commit}`);
+        if (caller !== undefined) caller.effect ??= event;
+        return undefined;
+      }
+      case 'commit.conflict':
+        if (running !== undefined) running.state = 'running';
+        return undefined;
+      case 'invoke.end':
+        this.#running.delete(localKey(event, body.actor));
+        if (running?.state !== 'running' || body.outcome === 'ended' || running.token !== body.token) return undefined;
+        running.state = body.outcome === 'ok' || body.isThrown === true ? 'may-have-ended' : 'failed';
+        return undefined;
+      case 'operation.interrupt':
+        return this.#set(body, { state: 'running', activeMicros: event.at });
+      case 'operation.stall':
+      case 'reminder.fail':
+        return this.#set(body, { state: 'may-have-ended' });
+      case 'call.end':
+        if (body.outcome === 'transaction-conflict') this.#inCycles.add(body.actor);
+        return undefined;
+      case 'reminder.clock':
+        this.#wakes = true;
+        return undefined;
+      default:
+        return undefined;
+    }
+  }
+
+  finish(): ViolationDetails | undefined {
+    const all = [...this.#operations.values()].flatMap((ofActor) => [...ofActor.values()]);
+    for (const { actor, request, effect, state, activeMicros } of all) {
+      if (effect === undefined || !this.#wakes) continue;
+      this.comparisons++;
+      const waitedMicros = this.#time.until(this.#now, activeMicros);
+      if (state !== 'running' || waitedMicros <= LATE_MICROS_MAX) continue;
+      return violationAt(effect, `${actor} finishes ${request}, which has had an effect`, `it has not run for ${waitedMicros} us`);
+    }
+    return undefined;
+  }
+
+  #start(event: TraceEvent, { actor, request, token, onlyReads }: Body<'invoke.start'>): undefined {
+    if (onlyReads) return void this.#running.delete(localKey(event, actor));
+    const ofActor = getOrInsert(this.#operations, actor, () => new Map<string, Operation>());
+    const earlier = ofActor.get(request);
+    // A repeat of a request that has ended begins again with its next effect.
+    const operation: Operation = earlier?.state === 'running' ? earlier : { actor, request, state: 'running', token, activeMicros: 0 };
+    ofActor.set(request, Object.assign(operation, { token, activeMicros: event.at }));
+    this.#running.set(localKey(event, actor), operation);
+    return undefined;
+  }
+
+  #commit(event: TraceEvent, body: Body<'commit.start'>, running: Operation | undefined): ViolationDetails | undefined {
+    const { actor, request, token, commit, isRead } = body;
+    if (running?.request === request) running.state = 'may-have-ended';
+    if (request === null || isRead) return undefined;
+    const caller = this.#callers.get(`${actor} ${request}`);
+    if (caller !== undefined) this.#callers.set(`${actor} commit ${commit}`, caller);
+    const ofActor = this.#operations.get(actor) ?? new Map<string, Operation>();
+    for (const other of ofActor.values()) {
+      if (other.state === 'may-have-ended' && other !== running) ofActor.delete(other.request);
+      if (other.effect === undefined || other.token > token || this.#inCycles.has(actor)) continue;
+      this.comparisons++;
+      if (other.state !== 'running' && (other.state !== 'failed' || other.token !== token)) continue;
+      const expected = `${actor} finishes ${other.request}, which has had an effect, before anything else`;
+      return violationAt(event, expected, `it commits ${request}`, undefined, [other.effect.index]);
+    }
+    return undefined;
+  }
+
+  #set({ actor, request }: { readonly actor: string; readonly request: string }, fields: Partial<Operation>): undefined {
+    Object.assign(this.#operations.get(actor)?.get(request) ?? {}, fields);
+    return undefined;
+  }
+}
+
+export const begunOperationsFinish: Invariant<EventBody> = {
+  id: 'begun-operations-finish',
+  statement: 'An operation that has had an effect outside its actor runs to its end or stalls, before another one changes that actor.',
+  kind: 'always',
+  eventTypes: [
+    ...TIME_SINCE_HEAL_TYPES,
+    ...([
+      'invoke.start',
+      'invoke.end',
+      'call.start',
+      'call.end',
+      'record.start',
+      'commit.start',
+      'commit.done',
+      'commit.conflict',
+    ] as const),
+    ...(['operation.interrupt', 'operation.stall', 'reminder.fail', 'reminder.clock'] as const),
+  ],
+  start: () => new FinishChecker(),
+};

@@ -1,0 +1,44 @@
+/** What an operator can do about operations that Kelpie no longer retries. */
+import type { NodeAccess } from '../node-service.js';
+import { nextKey } from '../storage/keys.js';
+import { inTransaction, readRange } from '../storage/store.js';
+import { KelpieError } from '../values/errors.js';
+import { parseActorKey, requestId } from '../values/ids.js';
+import { actorIn, decodeUnfinished, type StalledOperation, type StalledRecord, unfinishedKeys } from './unfinished-records.js';
+
+/** Names a stalled operation. An item of `list` is one. */
+export type StalledName = Pick<StalledOperation, 'actor' | 'request'>;
+
+/** The stalled operations of the whole cluster. */
+export interface StalledOperations {
+  /** Up to 100, sorted by actor and request. For the next ones, pass the last as `after`. */
+  list(after?: StalledName): Promise<readonly StalledOperation[]>;
+  /** Runs it again, from its journal. It is listed again if it stalls again. Errors: `not-found`, and those of a call. */
+  retry(operation: StalledName): Promise<void>;
+  /** Removes it from the list. Its effects stay. Errors: `not-found`, and those of a call. */
+  drop(operation: StalledName): Promise<void>;
+}
+
+const PAGE = 100;
+
+export function stalledOperations({ runtime, dispatcher }: Pick<NodeAccess, 'runtime' | 'dispatcher'>): StalledOperations {
+  const order = async (kind: 'retry' | 'drop', { actor, request }: StalledName): Promise<void> => {
+    const answer = await dispatcher.order(parseActorKey(actor), kind, requestId(request));
+    if (!answer.ok) throw KelpieError.fromData(answer.error);
+  };
+  return {
+    async list(after) {
+      const { begin, end } = unfinishedKeys.allStalled;
+      const from = after === undefined ? begin : nextKey(unfinishedKeys.stalled(parseActorKey(after.actor).key, requestId(after.request)));
+      const { value: items } = await inTransaction(runtime, 'list of stalled operations', (read) =>
+        readRange(read.snapshot, from, end, PAGE),
+      );
+      return items.map((item) => {
+        const { request, operation, error, effects, effectCount, stalledMicros } = decodeUnfinished<StalledRecord>(item);
+        return { actor: actorIn(item.key).key, request, operation, error, effects, effectCount, stalledMicros };
+      });
+    },
+    retry: (operation) => order('retry', operation),
+    drop: (operation) => order('drop', operation),
+  };
+}

@@ -1,0 +1,180 @@
+/**
+ * The operations of one actor that may have had an effect and have not ended. The actor runs them again before anything else, until they end or
+ * stall. A stalled operation holds up nobody, and waits for an operator or for a repeat of its request.
+ */
+import type { Micros } from '../../core/ports.js';
+import type { Call } from '../calls/call.js';
+import type { HeldClaim } from '../ownership/claims.js';
+import { growingPauseMicros } from '../primitives/retry.js';
+import { UNFINISHED_PAUSE_MICROS_MAX, UNFINISHED_PAUSE_MICROS_MIN } from '../settings/limits.js';
+import { inTransaction } from '../storage/store.js';
+import { isOfCycle, KelpieError } from '../values/errors.js';
+import type { RequestId } from '../values/ids.js';
+import { readArgument } from './journal-entries.js';
+import { repeatKeys } from './repeat-keys.js';
+import { journalName, type JournalRuntime, StoredJournal } from './stored-journal.js';
+import { continuingCall, decodeUnfinished, unfinishedKeys, type UnfinishedRecord } from './unfinished-records.js';
+
+/** What becomes of an operation after a failed run. */
+export type Fate = 'continues' | 'stalls' | 'ends';
+
+export interface Unfinished {
+  readonly call: Call;
+  readonly journal: StoredJournal;
+  /** Failed runs in this activation, and the time of the first. */
+  readonly failures: number;
+  readonly sinceMicros: Micros;
+  /** When its next run begins. */
+  readonly nextMicros: Micros;
+  /** After a cycle of calls: the actors whose calls go first. */
+  readonly yieldsTo: readonly string[];
+}
+
+const PAUSE = { min: UNFINISHED_PAUSE_MICROS_MIN, max: UNFINISHED_PAUSE_MICROS_MAX } as const;
+
+export class UnfinishedOperations {
+  readonly #runtime: JournalRuntime;
+  readonly #held: HeldClaim;
+  readonly #operations = new Map<RequestId, Unfinished>();
+
+  constructor(runtime: JournalRuntime, held: HeldClaim) {
+    this.#runtime = runtime;
+    this.#held = held;
+  }
+
+  get size(): number {
+    return this.#operations.size;
+  }
+
+  /** The one whose next run is due first comes first. */
+  get all(): readonly Unfinished[] {
+    return [...this.#operations.values()].sort((a, b) => a.nextMicros - b.nextMicros);
+  }
+
+  /** Resolves when no function of `ctx.record` runs; undefined when none does. */
+  get recordsEnded(): Promise<unknown> | undefined {
+    const open = this.all.flatMap(({ journal }) => journal.recordsEnded ?? []);
+    return open.length === 0 ? undefined : Promise.all(open);
+  }
+
+  journalOf(request: RequestId): StoredJournal | undefined {
+    return this.#operations.get(request)?.journal;
+  }
+
+  /** The call for the next run, with a whole `invocationMicros`. */
+  nextCall({ call }: Unfinished): Call {
+    const { config, platform } = this.#runtime;
+    return continuingCall(call.actor, call, call.payload, platform.clock.monotonicMicros() + config.invocationMicros);
+  }
+
+  /** Takes over what earlier activations have left. Errors: `corrupted`, `store-unavailable`, `lease-lost`. */
+  async adopt(records: readonly UnfinishedRecord[]): Promise<void> {
+    for (const record of records) await this.#reopen(await this.#load(record));
+  }
+
+  /** Runs a stalled operation again. Errors: `not-found`, and those of `adopt`. */
+  async retry(request: RequestId): Promise<void> {
+    await this.#reopen(await this.#loadStalled(request));
+  }
+
+  /** Ends a stalled operation as it is. Errors: `not-found`, and those of `adopt`. */
+  async drop(request: RequestId): Promise<void> {
+    const { call, journal } = await this.#loadStalled(request);
+    await journal.end();
+    this.#runtime.emitter.emit({ type: 'operation.drop', ...this.#about(call) });
+  }
+
+  /** The operation has committed, or a stored outcome has shown that it had. Never rejects. */
+  async succeeded(call: Call, journal: StoredJournal): Promise<void> {
+    const wasUnfinished = this.#operations.has(call.request);
+    const error = journal.state === 'open' ? await failureOf(journal.delete()) : undefined;
+    if (error !== undefined) return this.#continueLater(call, journal, error);
+    this.#operations.delete(call.request);
+    if (wasUnfinished) this.#runtime.emitter.emit({ type: 'operation.finish', ...this.#about(call), outcome: 'ok' });
+  }
+
+  /** Stores the fate of an operation whose run has failed. Returns that fate, or `continues` if it could not be stored. Never rejects. */
+  async failed(call: Call, journal: StoredJournal, error: KelpieError, wanted: Fate): Promise<Fate> {
+    const { config, platform, emitter } = this.#runtime;
+    const earlier = this.#operations.get(call.request);
+    const failingMicros = earlier === undefined || earlier.failures === 0 ? 0 : platform.clock.monotonicMicros() - earlier.sinceMicros;
+    const fate = wanted === 'continues' && failingMicros >= config.finishMicros ? 'stalls' : wanted;
+    const unstored =
+      fate === 'continues' ? undefined : await failureOf(fate === 'ends' ? journal.end() : this.#stall(call, journal, error));
+    if (fate === 'continues' || unstored !== undefined) {
+      if (unstored !== undefined) journal.reopen();
+      this.#continueLater(call, journal, error);
+      return 'continues';
+    }
+    this.#operations.delete(call.request);
+    if (earlier !== undefined && fate === 'ends')
+      emitter.emit({ type: 'operation.finish', ...this.#about(call), outcome: error.code }, error.message);
+    return fate;
+  }
+
+  async #stall(call: Call, journal: StoredJournal, error: KelpieError): Promise<void> {
+    const { emitter } = this.#runtime;
+    if (call.reminder !== undefined) journal.details = { ...journal.details, isDetached: true };
+    const { effectCount } = await journal.stall(error);
+    emitter.count('operations.stalled');
+    emitter.emit({ type: 'operation.stall', ...this.#about(call), code: error.code, effects: effectCount }, error.message);
+  }
+
+  #continueLater(call: Call, journal: StoredJournal, error: KelpieError): void {
+    const { platform, emitter } = this.#runtime;
+    const nowMicros = platform.clock.monotonicMicros();
+    const earlier = this.#operations.get(call.request);
+    const failures = earlier?.failures ?? 0;
+    const isCallerGone = earlier === undefined && error.code === 'timeout';
+    const pauseMicros = isCallerGone ? 0 : growingPauseMicros(failures, PAUSE, platform.random);
+    this.#operations.set(call.request, {
+      call,
+      journal,
+      failures: failures + 1,
+      sinceMicros: earlier === undefined || failures === 0 ? nowMicros : earlier.sinceMicros,
+      nextMicros: nowMicros + pauseMicros,
+      yieldsTo: isOfCycle(error) ? (error.chain ?? []) : [],
+    });
+    emitter.emit({ type: 'operation.interrupt', ...this.#about(call), code: error.code, pauseMicros }, error.message);
+  }
+
+  async #reopen({ call, journal }: Pick<Unfinished, 'call' | 'journal'>): Promise<void> {
+    // A node of 0.10.0 leaves the record when it deletes the journal, and when it postpones a reminder.
+    if (journal.state === 'absent') return journal.delete();
+    if (journal.state === 'ended' && call.reminder !== undefined) return journal.end();
+    const nowMicros = this.#runtime.platform.clock.monotonicMicros();
+    this.#operations.set(call.request, { call, journal, failures: 0, sinceMicros: nowMicros, nextMicros: nowMicros, yieldsTo: [] });
+    if (journal.state !== 'open') await journal.open();
+  }
+
+  async #loadStalled(request: RequestId): Promise<Pick<Unfinished, 'call' | 'journal'>> {
+    const actor = this.#held.actor.key;
+    const key = unfinishedKeys.stalled(actor, request);
+    const { value } = await inTransaction(this.#runtime, `look-up of stalled request ${request} of ${actor}`, (read) => read.get(key));
+    if (value === undefined) throw new KelpieError('not-found', `${actor} has no stalled request ${request}; list the stalled operations`);
+    return this.#load(decodeUnfinished({ key, value }));
+  }
+
+  async #load(record: UnfinishedRecord): Promise<Pick<Unfinished, 'call' | 'journal'>> {
+    const { actor } = this.#held;
+    const { value } = await inTransaction(this.#runtime, `load of request ${record.request} of ${actor.key}`, async (transaction) => {
+      const bare = continuingCall(actor, record, null, 0);
+      const call = { ...bare, payload: await readArgument(transaction, repeatKeys.journal(bare).begin, journalName(bare)) };
+      const journal = new StoredJournal(this.#runtime, this.#held, call);
+      journal.details = { firing: record.firing, isDetached: record.isDetached };
+      await journal.load(transaction);
+      return { call, journal };
+    });
+    return value;
+  }
+
+  #about({ request, operation }: Call): { readonly actor: string; readonly request: string; readonly operation: string } {
+    return { actor: this.#held.actor.key, request, operation };
+  }
+}
+
+const failureOf = (work: Promise<void>): Promise<KelpieError | undefined> =>
+  work.then(
+    () => undefined,
+    (error: unknown) => KelpieError.from(error),
+  );
