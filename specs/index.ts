@@ -8,6 +8,7 @@ import { mapping as fdbTransaction } from './fdb-transaction/mapping.js';
 import { mapping as lease } from './lease/mapping.js';
 import type { Mapping } from '../src/core/mapping.js';
 import { mapping as migration } from './migration/mapping.js';
+import { mapping as operations } from './operations/mapping.js';
 import { mapping as registry } from './registry/mapping.js';
 import { mapping as reminders } from './reminders/mapping.js';
 import { mapping as sandbox } from './sandbox/mapping.js';
@@ -23,6 +24,7 @@ export const mappings: readonly Mapping[] = [
   fdbTransaction,
   lease,
   migration,
+  operations,
   registry,
   reminders,
   sandbox,

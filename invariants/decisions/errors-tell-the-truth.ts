@@ -12,6 +12,8 @@ interface Run {
   /** It may pass on any error of the actor that it has called. */
   hasFailedCall: boolean;
   isDropped: boolean;
+  /** It is rolled back if it would have an effect. */
+  readonly onlyReads: boolean;
 }
 
 class ErrorsTellTheTruthChecker implements Checker {
@@ -38,13 +40,14 @@ class ErrorsTellTheTruthChecker implements Checker {
       case 'activate.fail':
         return void this.#explained.add(`${body.code} ${body.actor}`);
       case 'invoke.start': {
-        const run = { start: event, tries: body.tries, hasFailedCall: false, isDropped: false };
+        const run = { start: event, tries: body.tries, hasFailedCall: false, isDropped: false, onlyReads: body.onlyReads === true };
         this.#newestRuns.set(localKey(event, body.actor), run);
         return void this.#runs.set(localKey(event, body.actor, body.token), run);
       }
+      case 'request.duplicate':
       case 'call.end': {
         const run = this.#newestRuns.get(localKey(event, body.actor));
-        if (run !== undefined) run.hasFailedCall ||= body.outcome !== 'ok';
+        if (run !== undefined) run.hasFailedCall ||= body.type === 'call.end' ? body.outcome !== 'ok' : body.how === 'late';
         return undefined;
       }
       case 'activate.drop': {
@@ -69,7 +72,7 @@ class ErrorsTellTheTruthChecker implements Checker {
   }
 
   #objectionToEnd(event: TraceEvent, code: string, run: Run): string | false {
-    if (code === 'ended') return !run.isDropped && !this.#stopping.has(localKey(event)) && 'its activation goes on';
+    if (code === 'ended') return !run.isDropped && !run.onlyReads && !this.#stopping.has(localKey(event)) && 'its activation goes on';
     if (code === 'timeout') return run.isDropped && 'its activation was dropped, so it can run elsewhere';
     if (code !== 'transaction-conflict' || run.hasFailedCall) return false;
     // A transaction that has run out of time is not retried.
@@ -118,6 +121,7 @@ export const errorsTellTheTruth: Invariant<EventBody> = {
     'invoke.start',
     'invoke.end',
     'call.end',
+    'request.duplicate',
     'request.refuse',
     'request.answer',
   ],

@@ -20,7 +20,7 @@ import { whileUndisturbed } from '../bookkeeping/undisturbed.js';
 const MESSAGES_PER_DELIVERY = 3;
 
 interface Request {
-  /** Calls with this id. Several of them have several deadlines, so they are not judged. */
+  /** Calls with this id, and runs that its actor has begun itself. Several of them have several deadlines, so they are not judged. */
   calls: number;
   timedOut?: TraceEvent;
 }
@@ -44,7 +44,7 @@ function withinTravel(boundMicros: Micros): CountingChecker {
       const body = bodyOf(event);
       if (!('request' in body) || typeof body.request !== 'string') return undefined;
       const request = getOrInsert(requests, body.request, (): Request => ({ calls: 0 }));
-      if (body.type === 'client.invoke') request.calls += 1;
+      if (body.type === 'client.invoke' || body.type === 'operation.resume') request.calls += 1;
       if (body.type === 'client.answer' && body.code === 'timeout') request.timedOut = event;
       const { calls, timedOut } = request;
       const isWork = body.type === 'invoke.start' || body.type === 'commit.start';
@@ -75,6 +75,7 @@ function withinMeasuredTravel(): CountingChecker {
           1;
       const journey = journeys.get(body.request);
       if (journey === undefined) return undefined;
+      if (body.type === 'operation.resume') journey.calls += 1;
       if (body.type === 'client.attempt' || body.type === 'forward') getOrInsert(journey.sent, body.to, () => event.at);
       if (body.type === 'request.accept') journey.travelMicros += event.at - (journey.sent.get(event.node) ?? journey.begunMicros);
       if (body.type === 'client.answer' && body.code === 'timeout') journey.timedOut = event;
@@ -89,7 +90,7 @@ function withinMeasuredTravel(): CountingChecker {
 export const deadlinesArePassedOn: Invariant<AnyBody> = withoutIdsOfNodes({
   id: 'deadlines-are-passed-on',
   statement:
-    'No node starts a call after its deadline plus the travel time of its messages. In an undisturbed cluster, none commits it either.',
+    'No node starts a call after its deadline plus the travel time of its messages, unless it has had an effect. In an undisturbed cluster, none commits it either.',
   kind: 'always',
   eventTypes: [
     ...TRUTH_TYPES,
@@ -98,6 +99,7 @@ export const deadlinesArePassedOn: Invariant<AnyBody> = withoutIdsOfNodes({
     'client.answer',
     'forward',
     'request.accept',
+    'operation.resume',
     'invoke.start',
     'commit.start',
   ],

@@ -51,6 +51,8 @@ class StepsArePromptChecker implements Checker {
   readonly #actors = new Set<string>();
   /** The node to which a client has sent each request last. */
   readonly #targets = new Map<string, NodeId>();
+  /** Actors between two runs of an unfinished operation. */
+  readonly #pausing = new Set<string>();
 
   constructor(
     private readonly truth: Truth,
@@ -90,14 +92,21 @@ class StepsArePromptChecker implements Checker {
         begin('the start of the next call', on(body.actor));
         // Without a fault, no call is sent to a node that has gone.
         return end('the delivery', on(body.request, body.to));
+      case 'operation.interrupt':
+        return void this.#pausing.add(on(body.actor));
+      case 'operation.resume':
+        this.#pausing.delete(on(body.actor));
+        return begin('the start of the next call', on(body.actor));
       case 'activate.done':
+      case 'operation.finish':
+      case 'operation.stall':
       case 'request.duplicate':
       case 'invoke.code-end':
       case 'invoke.overrun':
       case 'deactivate.yield':
         return begin('the start of the next call', on(body.actor));
       case 'invoke.start':
-        return body.tries === 1 ? end('the start of the next call', on(body.actor)) : undefined;
+        return body.tries === 1 && !this.#pausing.has(on(body.actor)) ? end('the start of the next call', on(body.actor)) : undefined;
       case 'commit.start':
         return begin('the commit', on(body.actor));
       case 'commit.done':
@@ -191,6 +200,7 @@ export const stepsArePrompt: Invariant<AnyBody> = {
     'invoke.start',
     'invoke.end',
     'invoke.code-end',
+    ...(['operation.interrupt', 'operation.resume', 'operation.finish', 'operation.stall'] as const),
     'invoke.overrun',
     'commit.start',
     'commit.done',

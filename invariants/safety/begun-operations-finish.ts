@@ -136,6 +136,7 @@ export const begunOperationsFinish: Invariant<EventBody> = {
   id: 'begun-operations-finish',
   statement: 'An operation that has had an effect outside its actor runs to its end or stalls, before another one changes that actor.',
   kind: 'always',
+  spec: 'KelpieOperations!FinishedFirst',
   eventTypes: [
     ...TIME_SINCE_HEAL_TYPES,
     ...([

@@ -10,6 +10,8 @@ import { type CountingInvariant, violationAt } from '../../src/core/invariant.js
 interface Mailbox {
   /** Index of the event that accepted each waiting call. */
   readonly waiting: Map<string, number>;
+  /** Between two runs of an unfinished operation, reads may go first. */
+  isPausing?: true;
   /** The call that started last. */
   last?: { readonly request: string; readonly accepted: number; readonly started: TraceEvent };
 }
@@ -18,7 +20,15 @@ export const callsAreNotOvertaken: CountingInvariant<EventBody> = {
   id: 'calls-are-not-overtaken',
   statement: 'An active actor starts its calls in the order in which its node accepted them.',
   kind: 'always',
-  eventTypes: ['activate.done', 'request.accept', 'request.duplicate', 'request.answer', 'invoke.start'],
+  eventTypes: [
+    'activate.done',
+    'request.accept',
+    'request.duplicate',
+    'request.answer',
+    'invoke.start',
+    'operation.interrupt',
+    'operation.resume',
+  ],
   start() {
     const mailboxes = new Map<string, Mailbox>();
     return {
@@ -32,7 +42,10 @@ export const callsAreNotOvertaken: CountingInvariant<EventBody> = {
         const { waiting, last } = mailbox;
         if (body.type === 'request.accept') waiting.set(body.request, event.index);
         if (body.type === 'request.duplicate' || body.type === 'request.answer') waiting.delete(body.request);
-        if (body.type !== 'invoke.start') return undefined;
+        if (body.type === 'operation.resume') waiting.delete(body.request);
+        if (body.type === 'operation.interrupt') mailbox.isPausing = true;
+        if (body.type === 'operation.resume' && mailbox.isPausing) mailboxes.set(key, { waiting: new Map() });
+        if (body.type !== 'invoke.start' || mailbox.isPausing) return undefined;
         const accepted = waiting.get(body.request);
         if (accepted === undefined) return undefined;
         waiting.delete(body.request);

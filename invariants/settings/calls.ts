@@ -151,6 +151,7 @@ export const CALL_PROMISES = {
           'commit.start': ({ request }) => request ?? undefined,
           forward: ({ request }) => request,
         },
+        cancel: { 'operation.resume': ({ request }) => request },
       }),
     ],
     atLeast: { checkedBy: 'calls-take-their-time' },

@@ -1,7 +1,7 @@
 /** A saga: withdraw, deposit, and refund if the deposit is rejected. Accounts are frozen at times, and only some customers wait or repeat their keys. */
 import type { Micros } from '../../src/core/ports.js';
 import { SECOND } from '../../src/core/time.js';
-import { defineActor } from '../../src/kelpie/actor/define-actor.js';
+import { type Context, defineActor } from '../../src/kelpie/actor/define-actor.js';
 import { KelpieError } from '../../src/kelpie/values/errors.js';
 import { type Application, type Deployment, failureOf, type User } from './application.js';
 
@@ -23,11 +23,15 @@ const Wallet = defineActor({
   },
 });
 
+const totalOf = async ({ actor }: Pick<Context<null>, 'actor'>): Promise<number> =>
+  (await actor(Wallet, 'ann').balance()) + (await actor(Wallet, 'ben').balance());
+
 const cashierOn = ({ random }: Deployment) =>
   defineActor({
     name: 'cashier',
     state: () => null,
     operations: {
+      total: totalOf,
       async transfer(ctx, price: number) {
         const amount = price + (await ctx.record('exchange rate', () => random.int(5))) + ctx.random.int(5);
         await ctx.actor(Wallet, 'ann').add(-amount);
@@ -51,8 +55,8 @@ export const transfers: Application = {
     const repeated = new Map<string, number>();
     const send = ({ actor }: User, amount: number, options: CallOptions): Promise<KelpieError | undefined> =>
       failureOf(actor<ReturnType<typeof cashierOn>>('cashier', 'c').transfer(amount, options));
-    const totalOf = async ({ actor }: User): Promise<number> =>
-      (await actor(Wallet, 'ann').balance()) + (await actor(Wallet, 'ben').balance());
+    /** Whether the total was right without any call of the cashier, which would have woken it. */
+    let hasRested = true;
     const repeatAll = async (user: User): Promise<void> => {
       await user.actor(Wallet, 'ben').freeze(false);
       for (const [requestId, amount] of repeated) await send(user, amount, { requestId });
@@ -67,11 +71,13 @@ export const transfers: Application = {
       },
       settle: repeatAll,
       // A transfer waits for a while if a node has died during it.
-      isAtRest: async (user) => (await totalOf(user)) === 2 * OPENING,
+      isAtRest: async (user) => (hasRested = (await totalOf(user)) === 2 * OPENING),
       async audit(user) {
         // A call that its customer gave up may have frozen the wallet again.
         await repeatAll(user);
-        const total = await totalOf(user);
+        if (!hasRested) return 'a transfer has stayed half done while nobody called';
+        // With an id, this call waits for an unfinished transfer.
+        const total = await user.actor<ReturnType<typeof cashierOn>>('cashier', 'c').total(undefined, { requestId: user.name });
         return total === 2 * OPENING ? undefined : `${2 * OPENING} have become ${total}`;
       },
     };

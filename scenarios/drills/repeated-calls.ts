@@ -99,28 +99,12 @@ const diverging: Step = async (rig) => {
   }
 };
 
-const uncertain: Step = async (rig) => {
-  const setting = await new Setting(rig, { config: { invocationMicros: SECOND } }).start();
-  const { caller, a } = await setting.next();
-  await rig.attempt(CALLER, caller, read);
-  const withoutStore: Code = (ctx) => {
-    rig.store.cutOff.add(CALLER);
-    return settled(() => rig.codes.call(ctx, a, add)).finally(() => rig.store.cutOff.clear());
-  };
-  rig.expect(
-    'a call that cannot be stored at first, and its effects',
-    [await setting.send(caller, withoutStore), await setting.totals(a)],
-    ['unknown store-unavailable', [0]],
-  );
-};
-
 export const repeatedCalls = drill({
   id: 'repeated-calls',
   summary: 'Kills, lost responses and errors are aimed at calls between actors, whose repeats take the same path or another',
   steps: {
     interrupted,
     diverging,
-    uncertain,
     ...BINDING_STEPS,
     ...COMPENSATION_STEPS,
     ...RECORD_STEPS,

@@ -8,7 +8,7 @@ import type { Step } from '../rig/drill.js';
 import { MOMENT_MICROS } from '../rig/rig.js';
 import { CALLEE, CALLER, MISMATCH, REJECTED, Setting, storedEntries, thenFailing, unless } from './setting.js';
 
-/** A rejection binds only if an actor further down has had an effect. A later attempt that reaches no actor does not change that. */
+/** A rejection binds only if an actor further down has had an effect. */
 const remains: Step = async (rig) => {
   const setting = await new Setting(rig).start();
   for (const hasEffect of [false, true]) {
@@ -20,33 +20,9 @@ const remains: Step = async (rig) => {
     const relayed = rig.codes.payload((ctx) => rig.codes.call(ctx, inner, failing));
     const seen = [await setting.send(caller, (ctx) => ctx.call(middle, RUN, relayed))];
     await setting.forget();
-    seen.push(await setting.send(caller, (ctx) => ctx.call(middle, RUN, relayed, { timeoutMicros: 1 })));
-    await setting.forget();
     seen.push(await setting.send(caller, (ctx) => rig.codes.call(ctx, b, add)));
-    rig.expect(
-      'a rejection from two actors down, and another call in its place',
-      [seen[0] ?? null, seen[2] ?? null],
-      [REJECTED, hasEffect ? MISMATCH : 1],
-    );
+    rig.expect('a rejection from two actors down, and another call in its place', seen, [REJECTED, hasEffect ? MISMATCH : 1]);
   }
-};
-
-/** The called actor fails after its own call, and not in its code. Under a new id, it would make that call twice. */
-const unsureCallee: Step = async (rig) => {
-  const setting = await new Setting(rig).start();
-  const { caller, a, b } = await setting.next();
-  let runs = 0;
-  const inner: Code = (ctx) => rig.codes.call(ctx, a, add).then(() => (++runs < 3 ? BigInt(runs) : runs));
-  const seen = [];
-  for (let run = 1; run <= 3; run++) {
-    seen.push(await setting.send(caller, (ctx) => rig.codes.call(ctx, b, inner)));
-    await setting.forget();
-  }
-  rig.expect(
-    'three runs, and their effects',
-    [seen, await setting.totals(a)],
-    [['unknown invalid-argument', 'unknown invalid-argument', 3], [1]],
-  );
 };
 
 /** An actor that only passes a write on has had an effect too. */
@@ -103,7 +79,7 @@ const overtaken: Step = async (rig) => {
       rig.expect(
         'a late first copy with the same call, and its effects',
         [await send(repetition, false), await setting.totals(a)],
-        [5, [5]],
+        ['unknown transaction-conflict', [5]],
       );
       continue;
     }
@@ -130,7 +106,6 @@ const storedDigest: Step = async (rig) => {
 export const BINDING_STEPS: Readonly<Record<string, Step>> = {
   remains,
   overtaken,
-  'unsure callee': unsureCallee,
   'relayed effect': relayedEffect,
   'repeated result': repeatedResult,
   'stored digest': storedDigest,

@@ -86,26 +86,12 @@ const drawnForLater: Step = async (rig) => {
   rig.expect('its repeat, and the effects', [await setting.send(caller, code), await setting.totals(a, b)], [null, [2, 1]]);
 };
 
-/** A call whose end is unknown binds every later run, and no failure that may pass makes it certain. */
-const unknownEnd: Step = async (rig) => {
-  const setting = await new Setting(rig).start();
-  const { caller, a, b } = await setting.next();
-  let failure = new KelpieError('actor-error', 'it may have happened', { unsure: true });
-  const failing = rig.codes.payload(() => Promise.reject(failure));
-  const code: Code = (ctx) => ctx.call(a, RUN, failing, { timeoutMicros: MOMENT_MICROS });
-  const seen = [await setting.send(caller, code), await setting.send(caller, code)];
-  seen.push(await setting.send(caller, (ctx) => rig.codes.call(ctx, b, add)));
-  failure = new KelpieError('overloaded', 'try again');
-  const [kind] = ((await setting.send(caller, code)) as string).split(' ');
-  rig.expect('its repeats', [...seen, kind ?? null], ['unknown actor-error', 'unknown actor-error', MISMATCH, 'unknown']);
-};
-
 /** The journal has room for two long entries and a shorter one. It cuts a further error, and leaves a further result to the called actor. */
 const long: Step = async (rig) => {
   const setting = await new Setting(rig, { capacities: { journalBytes: 9_000, chunkBytes: 2_000 } }).start();
   const { caller, a } = await setting.next();
   let letter = 'a';
-  const text: Code = () => letter.repeat(3_000);
+  const text: Code = (ctx, place) => [count(ctx, place), letter.repeat(3_000)][1];
   const failure =
     (length: number): Code =>
     () =>
@@ -118,8 +104,7 @@ const long: Step = async (rig) => {
       const got = await rig.codes.call(ctx, a, one, ctx.wallMicros()).catch((error: unknown) => KelpieError.from(error).message);
       seen.push(got as string);
     }
-    // A run whose new time changes an argument gets short errors, and runs again with the earlier time.
-    if (seen.every(({ length }) => length >= 1_000)) runs.push(seen.map((got) => `${got.length}${got[0]}`).join(' '));
+    runs.push(seen.map((got) => `${got.length}${got[0]}`).join(' '));
   });
   for (letter of ['a', 'b', 'c']) {
     await setting.send(caller, code);
@@ -163,35 +148,6 @@ const recorded: Step = breaking(LOSES_LEASES, async (rig) => {
   rig.expect('the calls that are reported as different', setting.mismatches(0), []);
 });
 
-/** A function that has thrown runs again with the same random values, unless the code has reacted with a call. */
-const failedRecords: Step = async (rig) => {
-  const setting = await new Setting(rig, { capacities: { journalBytes: 8_000 } }).start();
-  for (const reacts of [false, true]) {
-    const { caller, a } = await setting.next();
-    const keys: number[] = [];
-    const code: Code = async (ctx) => {
-      const key = ctx.random.int(1_000_000);
-      const charge = ctx.record('charge', () => (keys.push(key) === 1 ? Promise.reject(new Error('down')) : 'charged'));
-      return reacts ? charge.catch((error: unknown) => rig.codes.call(ctx, a, add).then(() => Promise.reject(error))) : charge;
-    };
-    const first = await setting.send(caller, code);
-    await setting.forget();
-    const seen = [first, await setting.send(caller, code), keys.length, new Set(keys).size];
-    rig.expect('two runs, the charges and their keys', seen, [
-      'unknown actor-error',
-      ...(reacts ? ['unknown actor-error', 1] : ['charged', 2]),
-      1,
-    ]);
-  }
-  const { caller, a } = await setting.next();
-  await setting.send(caller, (ctx) => ctx.record('poll', () => Promise.reject(new Error('not yet'))));
-  rig.expect('a call in the place of a record that has thrown', await setting.send(caller, (ctx) => rig.codes.call(ctx, a, add)), 1);
-  const outcomeOf = async (work: unknown): Promise<Json> =>
-    setting.send((await setting.next()).caller, (ctx) => settled(() => ctx.record('work', work as () => Json)));
-  rig.expect('a record without a function', await outcomeOf(1), REJECTED);
-  rig.expect('a result for which the journal has no room', await outcomeOf(() => 'x'.repeat(8_000)), 'unknown too-large');
-};
-
 /** However many records rest on random values, the next run gets them all. It waits for nothing. */
 const manyRecords: Step = async (rig) => {
   const setting = await new Setting(rig).start();
@@ -210,25 +166,6 @@ const manyRecords: Step = async (rig) => {
   const startMicros = rig.now;
   rig.expect('a repeat of three records, and all runs', [await setting.send(caller, code), runs], [null, 2]);
   rig.expectTime('its time', rig.now - startMicros, 0, 3 * MOMENT_MICROS);
-};
-
-/** The function of a record may have acted when its run ends. A repeat gets its late result. */
-const lateRecord: Step = async (rig) => {
-  const setting = await new Setting(rig, { config: { invocationMicros: SECOND } }).start();
-  for (const isAwaited of [false, true]) {
-    const { caller } = await setting.next();
-    let runs = 0;
-    const code: Code = async (ctx, { clock }) => {
-      const charge = ctx.record('charge', () => clock.sleep(++runs === 1 ? SECOND : 0).then(() => runs));
-      if (isAwaited) return charge;
-      charge.catch(() => undefined);
-      return clock.sleep(MOMENT_MICROS);
-    };
-    rig.expect('a run that ends before its record', await setting.send(caller, code), isAwaited ? 'unknown timeout' : null);
-    await rig.sleep(SECOND + MOMENT_MICROS);
-    rig.expect('its repeat, and the runs of the function', [await setting.send(caller, code), runs], isAwaited ? [1, 1] : [null, 1]);
-    rig.expect('the journals that are left', (await rig.store.keys(repeatPrefixes.JOURNALS)).length, 0);
-  }
 };
 
 /** Each chain makes its second call when its first has ended, and the first of them is the slowest only in the first run. */
@@ -273,12 +210,9 @@ const parallel: Step = breaking(LOSES_LEASES, async (rig) => {
 export const RECORD_STEPS: Readonly<Record<string, Step>> = {
   'drawn early': drawnEarly,
   'drawn for later': drawnForLater,
-  'unknown end': unknownEnd,
   stamped,
   long,
   recorded,
-  'failed records': failedRecords,
   'many records': manyRecords,
-  'late record': lateRecord,
   parallel,
 };

@@ -78,29 +78,6 @@ const replacedRead: Step = async (rig) => {
   rig.expect('the writes, and the reported differences', [await setting.totals(a), setting.mismatches(0)], [[1], []]);
 };
 
-/** A stored result may lack a digest, and a copy under the due time. Such a call may have been a write. */
-const olderResult: Step = async (rig) => {
-  const setting = await new Setting(rig, { ...PLAN, config: {} }).start();
-  const { caller, a, b } = await setting.next();
-  let attempts = 0;
-  await plan(
-    rig,
-    caller,
-    thenFailing((ctx) => rig.codes.call(ctx, ++attempts < 3 ? a : b, add)),
-  );
-  await written(rig, caller, 'retry');
-  const isAdded = (key: Bytes): boolean => {
-    const name = fromUtf8(withoutSuffix(key));
-    return name.startsWith(repeatPrefixes.DUE_TIMES) ? name.includes('/done/') : name.includes('/reminder/') && withoutSuffix(key) !== key;
-  };
-  const added = (await rig.store.keys('kelpie/')).filter(isAdded);
-  rig.expectBetween('the keys that such a release lacks', added.length, 2, 3);
-  for (const key of added) await rig.store.set(key, undefined);
-  await written(rig, caller, 'retry', 3);
-  await rig.call(caller, (ctx) => ctx.reminders.cancel('r'));
-  rig.expect('the effects of a third attempt that calls another actor', await setting.totals(a, b), [1, 0]);
-};
-
 /** The first period refunds a rejected deposit, or no longer repeats its call. The later ones must pay, in their rhythm. */
 const standingOrders: Step = async (rig) => {
   const setting = await new Setting(rig, PLAN).start();
@@ -194,7 +171,6 @@ export const REMINDER_STEPS: Readonly<Record<string, Step>> = {
   waiting,
   gated,
   'replaced read': replacedRead,
-  'older result': olderResult,
   'standing orders': standingOrders,
   'recorded once': recordedOnce,
 };

@@ -46,6 +46,7 @@ const SPECS = [
   'KelpieFDBTransaction',
   'KelpieLease',
   'KelpieMigration',
+  'KelpieOperations',
   'KelpieRegistry',
   'KelpieReminders',
   'KelpieSandbox',

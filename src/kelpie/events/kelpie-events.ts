@@ -124,7 +124,8 @@ export type RequestEvent =
     }
   | { readonly type: 'request.refuse'; readonly actor: ActorName; readonly request: string; readonly code: string; readonly depth?: number }
   /** A repeated request joined the open one, or got the stored outcome. */
-  | { readonly type: 'request.duplicate'; readonly actor: ActorName; readonly request: string; readonly how: 'joined' | 'stored' }
+  /** `late`: the first copy has arrived after a repetition, and fails before its first effect. */
+  | { readonly type: 'request.duplicate'; readonly actor: ActorName; readonly request: string; readonly how: 'joined' | 'stored' | 'late' }
   /** Exactly one for every accepted request. `outcome` is `ok` or an error code. */
   | { readonly type: 'request.answer'; readonly actor: ActorName; readonly request: string; readonly outcome: string }
   | {

@@ -1,0 +1,191 @@
+-------------------------- MODULE KelpieOperations --------------------------
+(***************************************************************************)
+(* One operation of one actor, with one call to another actor.  Once that  *)
+(* call has had its effect, the operation runs to its end, whatever        *)
+(* crashes and even if nobody waits.  The effect happens once.             *)
+(*                                                                         *)
+(* The operation is stored as open before its call is sent.  While it is   *)
+(* open, the actor commits nothing else, unless it has given way in a      *)
+(* cycle of calls.  It ends by returning or by throwing, or it stalls and  *)
+(* waits for an operator.                                                  *)
+(*                                                                         *)
+(* Steps and their events, for the node that has the actor:                *)
+(*   Start           invoke.start                                          *)
+(*   Apply           commit.done of the called actor, or record.start      *)
+(*   Send            commit.start                                          *)
+(*   End             invoke.end                                            *)
+(*   Interrupt       operation.interrupt                                   *)
+(*   Stall           operation.stall, or hidden if its node dies first     *)
+(*   GiveWay         call.end, with the error of a cycle                   *)
+(*   Other           commit.start of another request                       *)
+(*   Takeover        activate.load                                         *)
+(* Hidden: Open, Call, Drop, Commit, Close, StoreStall.                    *)
+(***************************************************************************)
+EXTENDS Naturals
+
+CONSTANT Bug     \* "None", or the defect of this configuration
+
+VARIABLES
+    stored,     \* the operation in the store
+    phase,      \* what the actor does with it
+    sent,       \* a copy of its call is under way
+    effects,    \* how often that call has taken effect
+    yielded,    \* it has given way in a cycle
+    wrong       \* what has gone wrong
+
+vars == <<stored, phase, sent, effects, yielded, wrong>>
+
+TypeOK ==
+    /\ stored \in {"Absent", "Open", "Stalled", "Ended", "Done"}
+    /\ phase \in {"Idle", "Running", "Committing", "Threw", "Failed"}
+    /\ sent \in BOOLEAN
+    /\ effects \in 0..2
+    /\ yielded \in BOOLEAN
+    /\ wrong \in {"Nothing", "Overtaken", "Abandoned"}
+
+Init ==
+    /\ stored = "Absent"
+    /\ phase = "Idle"
+    /\ sent = FALSE
+    /\ effects = 0
+    /\ yielded = FALSE
+    /\ wrong = "Nothing"
+
+call == <<sent, effects>>
+marks == <<yielded, wrong>>
+InRun == phase \in {"Running", "Committing"}
+
+\* A caller, the actor itself or an operator begins a run, or the actor begins another after a conflict.
+Start ==
+    /\ phase' = "Running"
+    /\ UNCHANGED <<stored, call, marks>>
+
+Open ==
+    /\ phase = "Running"
+    /\ stored \in {"Absent", "Stalled", "Ended"}
+    /\ stored' = "Open"
+    /\ UNCHANGED <<phase, call, marks>>
+
+Call ==
+    /\ phase = "Running"
+    /\ stored = "Open" \/ Bug = "CallBeforeJournal"
+    /\ ~sent
+    /\ sent' = TRUE
+    /\ UNCHANGED <<stored, phase, effects, marks>>
+
+\* The called actor knows the id of the call, and responds to a further copy from its receipt.
+Apply ==
+    /\ sent
+    /\ effects = 0 \/ (Bug = "NewIds" /\ effects = 1)
+    /\ sent' = FALSE
+    /\ effects' = effects + 1
+    /\ UNCHANGED <<stored, phase, marks>>
+
+\* The copy ends without an effect.
+Drop ==
+    /\ sent
+    /\ sent' = FALSE
+    /\ UNCHANGED <<stored, phase, effects, marks>>
+
+\* The code has returned.
+Send ==
+    /\ phase = "Running"
+    /\ phase' = "Committing"
+    /\ UNCHANGED <<stored, call, marks>>
+
+Commit ==
+    /\ phase = "Committing"
+    /\ stored # "Done"
+    /\ stored' = "Done"
+    /\ UNCHANGED <<phase, call, marks>>
+
+\* "stopped": a deadline, a failed commit or the end of the activation. A run that succeeds without a commit has found a stored outcome.
+End(how) ==
+    /\ InRun
+    /\ phase' = CASE how = "threw" -> "Threw" [] how = "stopped" -> "Failed" [] OTHER -> "Idle"
+    /\ stored' = IF how = "returned" THEN "Done" ELSE stored
+    /\ UNCHANGED <<call, marks>>
+
+\* Only its code ends an operation that may have had an effect.
+Close ==
+    /\ stored = "Open"
+    /\ phase = "Threw" \/ (phase = "Failed" /\ (Bug = "DeadlineEnds" \/ (effects = 0 /\ ~sent)))
+    /\ stored' = IF effects = 0 /\ ~sent THEN "Absent" ELSE "Ended"
+    /\ wrong' = IF phase = "Failed" /\ effects > 0 THEN "Abandoned" ELSE wrong
+    /\ UNCHANGED <<phase, call, yielded>>
+
+StoreStall ==
+    /\ stored = "Open"
+    /\ phase \in {"Threw", "Failed"}
+    /\ stored' = "Stalled"
+    /\ UNCHANGED <<phase, call, marks>>
+
+\* A run may also fail before its code starts.
+Stall ==
+    /\ ~InRun
+    /\ stored' = "Stalled"
+    /\ phase' = "Idle"
+    /\ UNCHANGED <<call, marks>>
+
+Interrupt ==
+    /\ ~InRun
+    /\ phase' = "Idle"
+    /\ UNCHANGED <<stored, call, marks>>
+
+GiveWay ==
+    /\ yielded' = TRUE
+    /\ UNCHANGED <<stored, phase, call, wrong>>
+
+\* Another operation changes the actor. Under the same claim, it would know of a stall.
+Other ==
+    /\ ~InRun
+    /\ stored # "Open" \/ yielded \/ Bug = "NotFirst"
+    /\ phase = "Failed" => (stored # "Stalled" \/ yielded)
+    /\ wrong' = IF stored = "Open" /\ effects > 0 /\ ~yielded THEN "Overtaken" ELSE wrong
+    /\ phase' = "Idle"
+    /\ UNCHANGED <<stored, call, yielded>>
+
+\* Another activation has the actor, on this node or another one.
+Takeover ==
+    /\ phase' = "Idle"
+    /\ UNCHANGED <<stored, call, marks>>
+
+Next ==
+    \/ Start
+    \/ Open
+    \/ Call
+    \/ Apply
+    \/ Drop
+    \/ Send
+    \/ Commit
+    \/ \E how \in {"returned", "threw", "stopped"} : End(how)
+    \/ Close
+    \/ StoreStall
+    \/ Stall
+    \/ Interrupt
+    \/ GiveWay
+    \/ Other
+    \/ Takeover
+
+Spec == Init /\ [][Next]_vars
+
+-----------------------------------------------------------------------------
+\* The store knows of every operation that has had an effect.
+EffectIsStored == effects > 0 => stored # "Absent"
+
+EffectOnce == effects <= 1
+
+\* No other operation changes the actor between two runs.
+FinishedFirst == wrong # "Overtaken"
+
+\* No deadline and no crash ends an operation that has had an effect.
+NotAbandoned == wrong # "Abandoned"
+
+-----------------------------------------------------------------------------
+\* The actor is woken for an open operation, and not every run is interrupted.
+Fairness == WF_vars(stored = "Open" /\ ~InRun /\ Start) /\ SF_vars(Send) /\ SF_vars(Commit)
+
+LiveSpec == Spec /\ Fairness
+
+EventuallyEnds == stored = "Open" ~> stored # "Open"
+=============================================================================
