@@ -52,6 +52,9 @@ const ofRunner = (directory: string, ...alsoHas: readonly string[]): Layer => ({
   imports: [...FRAMEWORK, RUNNER],
 });
 
+const ORDINARY_INPUTS = 'src/kelpie/hosting/ordinary-inputs.ts';
+const PLAIN_INPUTS = 'scenarios/shared/programs/plain-inputs.ts';
+
 /** From the bottom up. */
 export const LAYERS: readonly Layer[] = [
   { path: CORE, imports: [], isPure: true },
@@ -68,15 +71,17 @@ export const LAYERS: readonly Layer[] = [
   { path: RACES, imports: [TEXT, WIRE, SIM, SIMULATION, REAL, NODE, SERVERS] },
   { path: KELPIE_EVENTS, imports: [], isPure: true },
   { path: KELPIE, imports: [KELPIE_EVENTS], isPure: true },
-  { path: 'src/kelpie/hosting/', imports: [KELPIE, TEXT, REAL] },
+  { path: ORDINARY_INPUTS, imports: [KELPIE] },
+  { path: 'src/kelpie/hosting/', imports: [KELPIE, ORDINARY_INPUTS, TEXT, REAL] },
   // Above all of `src/`, which can therefore import no fault.
   { path: FAULTS, imports: ['src/sim/random.ts'], isPure: true },
   // The witnesses read the store and the disks in Kelpie's own formats.
   { path: SPECS, imports: [KELPIE, KELPIE_EVENTS, DATABASE_CLIENT], isPure: true },
   { path: INVARIANTS, imports: [KELPIE_EVENTS, 'src/kelpie/tuning.ts', CHECKERS], isPure: true },
-  { path: SCENARIOS, imports: [KELPIE, INVARIANTS, CHECKERS, CHAT], types: [SIM], isPure: true },
+  { path: PLAIN_INPUTS, imports: [ORDINARY_INPUTS, INVARIANTS] },
+  { path: SCENARIOS, imports: [KELPIE, INVARIANTS, PLAIN_INPUTS, CHECKERS, CHAT], types: [SIM], isPure: true },
   { path: 'scenarios/counterexamples/', imports: [KELPIE, INVARIANTS, SCENARIOS, CHECKERS, SIM], isPure: true },
-  { path: 'scenarios/user-actors/', imports: [KELPIE, INVARIANTS, SPECS, SCENARIOS, CHECKERS, SIMULATION], types: [SIM] },
+  { path: 'scenarios/user-actors/', imports: [KELPIE, ORDINARY_INPUTS, INVARIANTS, SPECS, SCENARIOS, CHECKERS, SIMULATION], types: [SIM] },
   { path: 'scenarios/kelpie-catalogue.ts', imports: [...ALL_OF_KELPIE, FAULTS], isPure: true },
   { path: REPORTS, imports: [WIRE] },
   ofRunner('files/', 'spec-checking/model-checkers/package-root.ts'),

@@ -36,7 +36,7 @@ interface ActorTime {
   /** The calls that wait for it, by name. */
   readonly calls: Map<string, { readonly event: TraceEvent; readonly sentAt: Micros; readonly deadlineAt: Micros }>;
   /** Until when each run explains the time, and when it must have been given up. */
-  readonly runs: Map<string, { until: Micros; readonly limitAt: Micros }>;
+  readonly runs: Map<string, { until: Micros; readonly limitAt: Micros; hasLeftSteps?: boolean }>;
   /** Until when its last progress does. */
   until: Micros;
   progress: number;
@@ -156,13 +156,17 @@ class CallsTakeTheirTimeChecker implements Checker {
       case 'program.end':
         // The commit waits for a step that the code has started and does not await.
         if (body.type === 'program.step' && body.seen === 'started') time.until = Math.max(time.until, run?.until ?? 0);
-        if (run !== undefined) run.until = 0;
+        if (run !== undefined) run.hasLeftSteps ||= body.type === 'program.step' && body.seen === 'started';
+        if (run !== undefined) run.until = body.type === 'program.end' && run.hasLeftSteps === true ? run.limitAt : 0;
         return progress();
       case 'invoke.start': {
         const knowsTimeAt = this.#truth.untilMicros(['start'], event.node) + KNOWING_THE_TIME_MICROS;
         return body.operation === 'onReminder' && knowsTimeAt > event.at ? progress(knowsTimeAt - event.at) : undefined;
       }
+      case 'operation.interrupt':
+        return progress(body.pauseMicros);
       case 'invoke.end':
+        for (const one of time.runs.values()) if (one.hasLeftSteps === true && body.codeRuns !== true) one.until = 0;
         return STORE_FAILURES.has(body.outcome) ? undefined : progress(body.outcome === 'ok' ? 0 : PAUSE_MICROS);
       case 'forward': {
         // Without a failover, nodes begin to watch the lease of a killed owner only when a call needs the actor.
@@ -222,6 +226,7 @@ export const callsTakeTheirTime: Invariant<AnyBody> = {
       'invoke.end',
     ] as const),
     'forward',
+    'operation.interrupt',
     'migrate.prepare',
     'primary.takeover',
     'primary.view',

@@ -17,17 +17,13 @@ describe('the flow of a program', () => {
 
   it('branches on the latest outcome, and passes it on', () => {
     const steps = [record, { do: 'return', value: null, when: 'failed', uses: 1 }];
-    expect(expected(steps, ['throws not-found'], { isStrict: true }).seen[1]).toBe('["throws not-found"]');
-    expect(expected(steps, ['1'], { isStrict: true }).seen).toEqual(['1', 'skipped']);
+    expect(expected(steps, ['throws not-found']).seen[1]).toBe('["throws not-found"]');
+    expect(expected(steps, ['1']).seen).toEqual(['1', 'skipped']);
   });
 
   it('throws only in the first runs', () => {
     const errorsIn = (repeats) => expected([{ do: 'throw', what: 'overloaded', runs: 1 }], [], { repeats }).errors;
     expect([0, 1].map(errorsIn)).toEqual([['overloaded'], []]);
-  });
-
-  it('records only with strictCalls', () => {
-    expect(expected([record], ['1']).seen).toEqual(['throws invalid-argument']);
   });
 
   it('takes random values within their ranges, and the size of the state from the model', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { MISMATCH, STRICT_CALLS_MAX } from './model.js';
+import { MISMATCH, CALLS_MAX } from './model.js';
 import { Repeats } from './repeats.js';
 import { thrown } from './values.js';
 
@@ -12,7 +12,7 @@ const REJECTED = thrown('not-found');
 function request(isForReminder = false) {
   const repeats = new Repeats();
   return () => {
-    const attempt = repeats.begin(next(), 'the request', isForReminder, []);
+    const attempt = repeats.begin(next(), 'the request', [], isForReminder ? 'onReminder' : 'call');
     const begins = (content, awaits?) => attempt.begins(next(), content, awaits);
     const gets = (act, seen) => attempt.received(next(), act, certain(seen));
     return {
@@ -42,10 +42,10 @@ function after(first, isForReminder = false) {
   return begin();
 }
 
-describe('a repeat with strictCalls', () => {
-  it.each(['1', REJECTED])('gets %s again if an earlier run has made another call after it', (outcome) => {
+describe('a repeat', () => {
+  it.each(['1', REJECTED])('gets %s again if an earlier run has had an effect after it', (outcome) => {
     const judged = (seen) => {
-      const run = after((first) => [first.call('a', outcome), first.call('b', '1')]);
+      const run = after((first) => [first.call('a', outcome), first.effect('b')]);
       run.call('a', seen);
       run.call('b', '1');
       return run.ends();
@@ -62,7 +62,7 @@ describe('a repeat with strictCalls', () => {
 
   it('must fail if it calls something else', () => {
     const judged = (seen, outcome) => {
-      const run = after((first) => [first.take('state', '0'), first.call('a', '1')]);
+      const run = after((first) => [first.take('state', '0'), first.effect('a')]);
       run.take('state', '1');
       run.call('b', seen);
       return run.ends(outcome);
@@ -85,6 +85,7 @@ describe('a repeat with strictCalls', () => {
     };
     expect(judged(['a', 'b'])).toBeUndefined();
     expect(judged(['a'])).toMatch(/omits b/);
+    expect(judged([])).toMatch(/omits a/);
   });
 
   it.each([
@@ -114,15 +115,22 @@ describe('a repeat with strictCalls', () => {
     expect([true, false].map(mayFail)).toEqual([true, false]);
   });
 
-  it('of a reminder may read something new, but not before an effect', () => {
+  it('may read something new, but not before an effect', () => {
     const judged = (last) => {
-      const run = after((first) => [first.call('read', '1'), last(first)], true);
+      const run = after((first) => [first.call('read', '1'), last(first)]);
       run.call('read', '2');
       run.call('b', '1');
       return run.ends();
     };
     expect(judged((first) => first.call('b', '1'))).toBeUndefined();
     expect(judged((first) => first.effect('b'))).toMatch(/gets 1 again/);
+  });
+
+  it('of a reminder may give up without any call, if that is reported', () => {
+    const run = after((first) => first.effect('a'), true);
+    expect(run.ends()).toMatch(/is reported, since it skips a/);
+    run.attempt.mustReportSkip = false;
+    expect(run.ends()).toBeUndefined();
   });
 
   it('of a hook that has given way may make other calls', () => {
@@ -132,14 +140,14 @@ describe('a repeat with strictCalls', () => {
   });
 });
 
-it('a run with strictCalls fails with too-large exactly if it exceeds the limit of calls', () => {
+it('a run fails with too-large exactly if it exceeds the limit of calls', () => {
   const withCalls = (count) => {
     const run = request()();
     for (let made = 0; made < count; made++) run.gets(run.begins('a', 'at-end'), thrown('overloaded'));
     return [run.attempt.mayFailWith('too-large'), run.ends()];
   };
-  expect(withCalls(STRICT_CALLS_MAX)).toEqual([false, undefined]);
-  expect(withCalls(STRICT_CALLS_MAX + 1)).toEqual([true, expect.stringMatching(/fails with too-large/)]);
+  expect(withCalls(CALLS_MAX)).toEqual([false, undefined]);
+  expect(withCalls(CALLS_MAX + 1)).toEqual([true, expect.stringMatching(/fails with too-large/)]);
 });
 
 describe('a record', () => {

@@ -70,7 +70,7 @@ class FinishChecker implements Checker {
         running.state = body.outcome === 'ok' || body.isThrown === true ? 'may-have-ended' : 'failed';
         return undefined;
       case 'operation.interrupt':
-        return this.#set(body, { state: 'running', activeMicros: event.at });
+        return this.#set(body, { state: body.mayHaveEnded ? 'may-have-ended' : 'running', activeMicros: event.at });
       case 'operation.stall':
       case 'reminder.fail':
         return this.#set(body, { state: 'may-have-ended' });

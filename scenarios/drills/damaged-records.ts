@@ -148,7 +148,8 @@ const withoutLease: Step = async (rig) => {
   rig.expect('a call after the repair', await rig.attempt('n2', VICTIM, add), 2);
 };
 
-const KEPT_MICROS = SECOND;
+/** A journal is kept 24 times as long. */
+const KEPT_MICROS = SECOND / 5;
 
 /** The work that no caller waits for must pass over records that it cannot read. */
 const background: Step = async (rig) => {
@@ -177,7 +178,7 @@ const background: Step = async (rig) => {
   const repairs = await Promise.all(
     [...kept, ...rewritten].map((key) => damage(rig, key, rig.random.pick(OF_RECORDS), kept.includes(key))),
   );
-  await rig.sleep(6 * SECOND);
+  await rig.sleep(9 * SECOND);
   const readAll = (actors: readonly ActorRef[]): Promise<readonly Json[]> => Promise.all(actors.map((actor) => rig.call(actor, read)));
   const left = [...(await rig.store.keys('kelpie/expiry/actors/')), ...(await rig.store.keys(repeatPrefixes.JOURNALS))].map(keyText);
   rig.expect(

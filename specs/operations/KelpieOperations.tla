@@ -37,7 +37,7 @@ vars == <<stored, phase, sent, effects, yielded, wrong>>
 
 TypeOK ==
     /\ stored \in {"Absent", "Open", "Stalled", "Ended", "Done"}
-    /\ phase \in {"Idle", "Running", "Committing", "Threw", "Failed"}
+    /\ phase \in {"Idle", "Running", "Committing", "Threw", "Failed", "Stalling"}
     /\ sent \in BOOLEAN
     /\ effects \in 0..2
     /\ yielded \in BOOLEAN
@@ -118,7 +118,8 @@ StoreStall ==
     /\ stored = "Open"
     /\ phase \in {"Threw", "Failed"}
     /\ stored' = "Stalled"
-    /\ UNCHANGED <<phase, call, marks>>
+    /\ phase' = "Stalling"
+    /\ UNCHANGED <<call, marks>>
 
 \* A run may also fail before its code starts.
 Stall ==
@@ -128,7 +129,7 @@ Stall ==
     /\ UNCHANGED <<call, marks>>
 
 Interrupt ==
-    /\ ~InRun
+    /\ ~InRun /\ phase # "Stalling"
     /\ phase' = "Idle"
     /\ UNCHANGED <<stored, call, marks>>
 
@@ -139,8 +140,8 @@ GiveWay ==
 \* Another operation changes the actor. Under the same claim, it would know of a stall.
 Other ==
     /\ ~InRun
+    /\ phase # "Stalling" \/ yielded
     /\ stored # "Open" \/ yielded \/ Bug = "NotFirst"
-    /\ phase = "Failed" => (stored # "Stalled" \/ yielded)
     /\ wrong' = IF stored = "Open" /\ effects > 0 /\ ~yielded THEN "Overtaken" ELSE wrong
     /\ phase' = "Idle"
     /\ UNCHANGED <<stored, call, yielded>>

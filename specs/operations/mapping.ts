@@ -90,7 +90,7 @@ class Operations implements Projection<Type> {
       }
       case 'operation.interrupt':
       case 'operation.stall':
-        if (named === undefined || actor.running === body.request) return;
+        if (named === undefined || actor.running === body.request || (body.type === 'operation.interrupt' && body.mayHaveEnded)) return;
         named.mayHaveEnded = body.type === 'operation.stall';
         return this.#see(named, step(named.mayHaveEnded ? 'Stall' : 'Interrupt'));
     }

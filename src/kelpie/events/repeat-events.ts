@@ -20,8 +20,13 @@ type Operation = { readonly actor: string; readonly request: string; readonly op
 
 export type RepeatEvent =
   | CallMismatch
-  /** A run has failed after a possible effect, and the actor runs the operation again after this pause. */
-  | ({ readonly type: 'operation.interrupt'; readonly code: string; readonly pauseMicros: Micros } & Operation)
+  /** A run has failed after a possible effect, and the actor runs the operation again after this pause. `mayHaveEnded`: it failed to store its end. */
+  | ({
+      readonly type: 'operation.interrupt';
+      readonly code: string;
+      readonly pauseMicros: Micros;
+      readonly mayHaveEnded?: true;
+    } & Operation)
   /** The actor begins such a run, or one of an operation that an earlier activation has left. */
   | ({ readonly type: 'operation.resume' } & Operation)
   /** An interrupted operation has ended. `outcome` is `ok` or the code of its rejection. */

@@ -47,7 +47,6 @@ const settings = () => ({
 async function withNode(use, others) {
   const node = await startHere({
     ...settings(),
-    strictCalls: true,
     actors: [Account],
     logs: { write: (line) => log.push(line) },
     ...others,

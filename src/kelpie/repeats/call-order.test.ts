@@ -3,8 +3,7 @@ import { RealClock } from '../../real/clock.js';
 import { CallOrder } from './call-order.js';
 
 test('code sees the outcomes of a repeat in their stored order, however many microtasks each takes to reach it', async () => {
-  const order = new CallOrder(new RealClock());
-  order.follow([{ after: [] }, { after: [] }, { after: [0, 1] }]);
+  const order = new CallOrder(new RealClock(), [{ after: [] }, { after: [] }, { after: [0, 1] }]);
   const seen = [];
   const call = async (number, microtasks) => {
     await order.end(number);

@@ -1,11 +1,8 @@
 /** What generated actors do not check of records and journals. */
 import { expect, test } from 'vitest';
-import { transact } from '../../core/ports.js';
 import { SECOND } from '../../core/time.js';
 import { eventsOf, lab, labActor } from '../fixtures/lab.js';
-import { readRange } from '../storage/store.js';
 import { KelpieError } from '../values/errors.js';
-import { repeatKeys } from './repeat-keys.js';
 import { repeatedError, storedError } from './stored-errors.js';
 
 test.each([
@@ -24,36 +21,19 @@ test.each([
     trouble(stage);
     return stage.call('a', 'work', null, { requestId: 'r' });
   };
-  expect((await lab({ strictCalls: true, operations: { work }, script })).result.result).toEqual([1, false]);
+  expect((await lab({ operations: { work }, script })).result.result).toEqual([1, false]);
 });
 
-test.each([false, true])('no caller retries a stored error, with strictCalls %s', async (strictCalls) => {
+test('no caller retries a stored error', async () => {
   const add = (ctx, amount) => ctx.call(labActor('gauge'), 'add', amount);
   const operations = {
     busy: () => Promise.reject(new KelpieError('overloaded', 'busy')),
     work: (ctx) => add(ctx, 1).then(() => ctx.call(labActor('b'), 'busy', null, { timeoutMicros: SECOND }).finally(() => add(ctx, -1))),
     relay: (ctx) => ctx.call(labActor('a'), 'work', null),
   };
-  const { eventLog } = await lab({ nodes: 1, strictCalls, operations, script: (stage) => stage.call('c', 'relay') });
+  const { eventLog } = await lab({ nodes: 1, operations, script: (stage) => stage.call('c', 'relay') });
   const runs = (name) => eventsOf(eventLog, 'invoke.start').filter(({ body }) => body.operation === name).length;
   expect([runs('relay'), runs('work')]).toEqual([1, 2]);
-});
-
-test.each([
-  ['read', false, 0],
-  ['read', true, 0],
-  ['add', false, 3],
-])('%s through two actors, which throw: %s, makes %d commits and leaves no journal', async (operation, throws, commits) => {
-  const relay = async (ctx, [id, ...rest]) => {
-    await ctx.call(labActor(id), ...(rest.length > 0 ? ['relay', rest] : [operation, 'key']));
-    if (throws) throw new KelpieError('not-found', 'no such page');
-  };
-  const script = async (stage) => {
-    await stage.call('a', 'relay', ['b', 'c']).then(() => stage.sleep(SECOND));
-    return transact(stage.platform.database, (read) => readRange(read, repeatKeys.journals.begin, repeatKeys.journals.end, 9));
-  };
-  const { result, eventLog } = await lab({ nodes: 1, strictCalls: true, operations: { relay }, script });
-  expect([eventsOf(eventLog, 'commit.done').length, result]).toEqual([commits, []]);
 });
 
 const storedCause = (thrown) => repeatedError(storedError(KelpieError.from(thrown), (text) => text.replaceAll('known-4711', '***'))).cause;

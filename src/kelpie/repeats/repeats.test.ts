@@ -1,9 +1,10 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { transact } from '../../core/ports.js';
 import { SECOND } from '../../core/time.js';
 import { eventsOf, lab, labActor } from '../fixtures/lab.js';
 import { Reminders } from '../reminders/reminders.js';
 import { readRange } from '../storage/store.js';
+import { upgradedJournal } from '../storage/upgrade.js';
 import { KelpieError } from '../values/errors.js';
 import { repeatKeys } from './repeat-keys.js';
 
@@ -18,11 +19,10 @@ async function storedKeys({ platform }) {
 }
 
 /** Runs the code twice under one key, with a crash of the node between. In the first run, `ben` rejects every call. */
-async function twice(strictCalls, code) {
+async function twice(code) {
   let runs = 0;
   const { result, eventLog } = await lab({
     nodes: 1,
-    strictCalls,
     operations: {
       pay(ctx, amount) {
         if (ctx.actor.id === 'ben' && runs === 1) throw new KelpieError('invalid-argument', 'frozen');
@@ -70,19 +70,6 @@ const hastyTransfer = async (pay) => {
     throw error;
   });
 };
-const twoLegs = (refund) => async (pay) => {
-  await pay('ann', -30);
-  await pay('ann', 10);
-  await pay('ben', 20).catch(async (error) => {
-    await pay('ann', -10, refund);
-    await pay('ann', 30);
-    throw error;
-  });
-};
-const counting = async (pay) => {
-  await pay('ann', 1);
-  await pay('ben', 30).finally(() => pay('ann', -1));
-};
 const paying = (first, end, second) => async (pay, isFirst) => {
   for (const call of isFirst ? first : second) await pay(...call);
   if (isFirst) await end();
@@ -90,56 +77,31 @@ const paying = (first, end, second) => async (pay, isFirst) => {
 const FIVE = ['ann', 5];
 const REJECTED = 'idempotency-mismatch';
 
-describe.each([
-  ['the same calls', paying([FIVE], fail, [FIVE]), 'ok 5 0', 'ok 5 0'],
-  ['a step that fails and is retried', paying([FIVE, ['ben', 1]], fail, [FIVE, ['ben', 2]]), 'ok 5 2', 'ok 5 2'],
-  ['no call at all', paying([FIVE], fail, []), 'ok 5 0 skipped', 'ok 5 0 skipped'],
-  ['another argument', paying([FIVE], fail, [['ann', 12]]), 'ok 5 0 changed', `${REJECTED} 5 0 changed`],
-  ['another argument after a crash', paying([FIVE], hang, [['ann', 12]]), 'ok 5 0 changed', `${REJECTED} 5 0 changed`],
-  ['another actor', paying([FIVE], fail, [['ben', 5]]), 'ok 5 5 replaced', `${REJECTED} 5 0 replaced`],
-  ['fewer calls', paying([FIVE, FIVE], fail, [FIVE]), 'ok 10 0 omitted', `${REJECTED} 10 0 omitted`],
-  ['a refund behind it', transfer(() => undefined), 'invalid-argument 0 0', 'invalid-argument 0 0'],
-  ['a crash after a refund', transfer(hang), 'invalid-argument 0 0', 'invalid-argument 0 0'],
-  ['a refund by another operation', reacting(['ann', 30, 'repay']), 'ok 0 30 omitted', 'invalid-argument 0 0'],
-  ['two refunds', twoLegs('pay'), 'invalid-argument 0 0', 'invalid-argument 0 0'],
-  ['one of two refunds by another operation', twoLegs('repay'), 'ok 0 20 omitted', 'invalid-argument 0 0'],
-  ['a report to another actor', reacting(['cid', 30]), 'ok -30 30 omitted', 'invalid-argument -30 0'],
-  ['a report to the same actor', reacting(['ann', -30, 'note']), 'ok -30 30 omitted', 'invalid-argument -30 0'],
-  ['a read after the failure', reacting(['ann', 30, 'get']), 'ok -30 30', 'invalid-argument -30 0'],
-  ['a call made again after the failure', reacting(['ann', -30]), 'ok -60 30 omitted', 'invalid-argument -60 0'],
-  ['an inverse in every run', counting, 'invalid-argument 0 0', 'invalid-argument 0 0'],
-  ['an inverse without a failure', paying([FIVE, ['ann', -5]], fail, [FIVE]), 'ok 0 0 omitted', `${REJECTED} 0 0 omitted`],
-])('a second run with %s', (_, code, watched, strict) => {
-  test('by default', async () => expect(await twice(false, code)).toBe(watched));
-  test('with strictCalls', async () => expect(await twice(true, code)).toBe(strict));
-});
-
-test('with strictCalls, code cannot catch a mismatch and go on', async () => {
-  const code = (pay, isFirst) => (isFirst ? pay('ann', 5).then(fail) : pay('ann', 6).catch(() => pay('ben', 1).catch(() => null)));
-  expect(await twice(true, code)).toBe(`${REJECTED} 5 0 changed`);
-});
-
-test('a refund that is not awaited is still sent', async () => {
-  expect(await twice(false, (pay, isFirst) => (isFirst ? hastyTransfer(pay) : fail()))).toBe('actor-error 0 0');
-});
-
 test.each([
-  ['a hyphen in a name is no sign', '1-23', '12-3', 1],
-  ['an amount may be a string', { amount: '-30.00' }, { amount: '30.00' }, 0],
-  ['or a field', { id: 'a-1', amount: -30 }, { id: 'a-1', amount: 30 }, 0],
-])('%s', async (_, before, after, paid) => {
-  const code = async (pay, isFirst) => {
-    await pay('ann', before, 'add');
-    await pay('ben', 1).catch(() => null);
-    await pay('ann', after, 'add');
-    if (isFirst) await fail();
-  };
-  expect(await twice(false, code)).toBe(`ok 2 ${paid}`);
+  ['the same calls', paying([FIVE], fail, [FIVE]), 'ok 5 0'],
+  ['a step that fails and is retried', paying([FIVE, ['ben', 1]], fail, [FIVE, ['ben', 2]]), 'ok 5 2'],
+  ['no call at all', paying([FIVE], fail, []), `${REJECTED} 5 0 omitted`],
+  ['another argument', paying([FIVE], fail, [['ann', 12]]), `${REJECTED} 5 0 changed`],
+  ['another argument after a crash', paying([FIVE], hang, [['ann', 12]]), `${REJECTED} 5 0 changed`],
+  ['another actor', paying([FIVE], fail, [['ben', 5]]), `${REJECTED} 5 0 replaced`],
+  ['fewer calls', paying([FIVE, FIVE], fail, [FIVE]), `${REJECTED} 10 0 omitted`],
+  ['a refund behind it', transfer(() => undefined), 'invalid-argument 0 0'],
+  ['a crash after a refund', transfer(hang), 'invalid-argument 0 0'],
+  ['a refund that was not awaited', hastyTransfer, 'invalid-argument 0 0'],
+  ['a report to another actor', reacting(['cid', 30]), 'invalid-argument -30 0'],
+  ['only a read after the failure', reacting(['ann', 30, 'get']), 'ok -30 30'],
+])('a second run with %s', async (_, code, expected) => {
+  expect(await twice(code)).toBe(expected);
+});
+
+test('code cannot catch a mismatch and go on', async () => {
+  const code = (pay, isFirst) => (isFirst ? pay('ann', 5).then(fail) : pay('ann', 6).catch(() => pay('ben', 1).catch(() => null)));
+  expect(await twice(code)).toBe(`${REJECTED} 5 0 changed`);
 });
 
 test('a call with a deeply nested argument succeeds', async () => {
   const deep = JSON.parse(`${'['.repeat(3_000)}${']'.repeat(3_000)}`);
-  expect(await twice(false, (pay, isFirst) => pay('ann', deep, 'note').then(() => isFirst && fail()))).toBe('ok 0 0');
+  expect(await twice((pay, isFirst) => pay('ann', deep, 'note').then(() => isFirst && fail()))).toBe('ok 0 0');
 });
 
 const SHORT = { nodes: 1, micros: 400 * SECOND, config: { outcomeKeptMicros: 2 * SECOND }, services: () => [new Reminders()] };
@@ -183,10 +145,10 @@ test.each(['add', 'relay'])('the effect of %s is remembered as long as its remin
   expect(result).toEqual([1, 0]);
 });
 
-test.each([false, true])('a reminder that waits for a change gets to see it, with strictCalls %s', async (strictCalls) => {
+test('a reminder that waits for a change sees it at its next attempt', async () => {
   const { result } = await lab({
     ...SHORT,
-    strictCalls,
+    config: {},
     operations: { start: (ctx) => ctx.reminders.set('wait', { afterMicros: 0 }) },
     hooks: { onReminder: async (ctx) => void (ctx.state.n = (await ctx.call(labActor('gate'), 'get', null)) || (await fail())) },
     async script(stage) {
@@ -232,9 +194,43 @@ test('the journal of a request that nobody repeats expires', async () => {
       await stage.call('teller', 'work', null, KEY);
       await stage.sleep(1.5 * SECOND);
       const early = await storedKeys(stage);
-      await stage.sleep(5 * SECOND);
+      await stage.sleep(55 * SECOND);
       return [early, await storedKeys(stage)];
     },
   });
-  expect(result).toEqual([2, 0]);
+  expect(result).toEqual([3, 0]);
+});
+
+test('the receipt of a call that commits after the end of its caller expires', async () => {
+  let sleep;
+  const { result } = await lab({
+    ...SHORT,
+    nodes: 2,
+    config: { ...SHORT.config, placement: 'round-robin' },
+    operations: {
+      slow: (ctx) => ctx.call(labActor('ben'), 'add', null).then(() => sleep(2 * SECOND)),
+      work: (ctx) => ctx.call(labActor('ann'), 'slow', null, { timeoutMicros: SECOND }).catch(() => null),
+    },
+    async script(stage) {
+      ({ sleep } = stage);
+      await stage.call('teller', 'work');
+      await stage.until(() => eventsOf(stage.eventLog, 'operation.finish').length > 0);
+      const early = await storedKeys(stage);
+      await sleep(5 * SECOND);
+      return [early, await storedKeys(stage)];
+    },
+  });
+  expect(result).toEqual([1, 0]);
+});
+
+test('in a journal of the rule before 0.11.0, a failure stays only if a call has followed it', () => {
+  const done = { mayHaveEffect: true };
+  const failed = { mayHaveEffect: false };
+  const errorsOf = (...entries) => upgradedJournal(entries).map(({ error }) => error?.code ?? null);
+  expect(errorsOf(done, failed, done)).toEqual([null, 'actor-error', null]);
+  expect(errorsOf(done, failed)).toEqual([null, null]);
+  expect(errorsOf({ ...failed, isRead: true }, { ...failed, digest: 'a' }, done)).toEqual([null, null, null]);
+  const canceled = { mayHaveEffect: false, undone: 1, isCanceled: true };
+  const refused = { ...failed, error: { code: 'not-found' } };
+  expect(upgradedJournal([canceled, refused, canceled])).toEqual([done, refused, done]);
 });

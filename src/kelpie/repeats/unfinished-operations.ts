@@ -102,7 +102,6 @@ export class UnfinishedOperations {
     const unstored =
       fate === 'continues' ? undefined : await failureOf(fate === 'ends' ? journal.end() : this.#stall(call, journal, error));
     if (fate === 'continues' || unstored !== undefined) {
-      if (unstored !== undefined) journal.reopen();
       this.#continueLater(call, journal, error);
       return 'continues';
     }
@@ -123,6 +122,8 @@ export class UnfinishedOperations {
   #continueLater(call: Call, journal: StoredJournal, error: KelpieError): void {
     const { platform, emitter } = this.#runtime;
     const nowMicros = platform.clock.monotonicMicros();
+    const mayHaveEnded = journal.state !== 'open';
+    journal.reopen();
     const earlier = this.#operations.get(call.request);
     const failures = earlier?.failures ?? 0;
     const isCallerGone = earlier === undefined && error.code === 'timeout';
@@ -135,7 +136,10 @@ export class UnfinishedOperations {
       nextMicros: nowMicros + pauseMicros,
       yieldsTo: isOfCycle(error) ? (error.chain ?? []) : [],
     });
-    emitter.emit({ type: 'operation.interrupt', ...this.#about(call), code: error.code, pauseMicros }, error.message);
+    emitter.emit(
+      { type: 'operation.interrupt', ...this.#about(call), code: error.code, pauseMicros, ...(mayHaveEnded && { mayHaveEnded }) },
+      error.message,
+    );
   }
 
   async #reopen({ call, journal }: Pick<Unfinished, 'call' | 'journal'>): Promise<void> {

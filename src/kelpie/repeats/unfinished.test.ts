@@ -1,0 +1,392 @@
+import { describe, expect, test } from 'vitest';
+import { transact } from '../../core/ports.js';
+import { SECOND } from '../../core/time.js';
+import { eventsOf, lab, labActor } from '../fixtures/lab.js';
+import { Reminders } from '../reminders/reminders.js';
+import { span } from '../storage/keys.js';
+import { readRange } from '../storage/store.js';
+import { KelpieError } from '../values/errors.js';
+import { utf8 } from '../values/json.js';
+import { stalledOperations } from './stalled-operations.js';
+
+const KEY = { requestId: 'key' };
+const outcomeOf = (answer) => (answer.kind === 'ok' ? 'ok' : `${answer.kind} ${answer.error.code}`);
+const hang = () => new Promise(() => {});
+const rejection = (message) => new KelpieError('invalid-argument', message);
+const pay = (ctx, id, amount, options) => ctx.call(labActor(id), 'pay', amount, options);
+
+/** A cluster with reminders. The script also gets the balances, the stalled operations, a crash, and the keys that operations have left. */
+async function bank({ operations, script, ...options }) {
+  let access;
+  return lab({
+    nodes: 1,
+    micros: 900 * SECOND,
+    services: () => [new Reminders(), { name: 'operator', start: (given) => void (access = given) }],
+    operations: { pay: (ctx, amount) => (ctx.state.n += amount), ...operations },
+    ...options,
+    async script(stage) {
+      const keysOf = ({ begin, end }) => transact(stage.platform.database, (read) => readRange(read, begin, end, 100));
+      const prefixes = ['kelpie/unfinished/', 'kelpie/stalled/', 'kelpie/expiry/calls/', 'kelpie/expiry/reminders/'];
+      const onNode = (name) => async (given) => {
+        let ended;
+        const end = (result) => (ended = { result });
+        access.runtime.platform.clock.after(0, () => stalledOperations(access)[name](given).then(end, end));
+        await stage.until(() => ended !== undefined);
+        return ended.result;
+      };
+      return script({
+        ...stage,
+        balances: async (...ids) => (await Promise.all(ids.map((id) => stage.call(id, 'get')))).map(({ result }) => result),
+        stalled: { list: onNode('list'), retry: onNode('retry'), drop: onNode('drop') },
+        left: async () => (await Promise.all(prefixes.map((prefix) => keysOf(span(utf8(prefix)))))).flat().length,
+        async crashDuring(...call) {
+          const first = stage.call(call[0], call[1], call[2] ?? null, { ...KEY, deadlineMicros: SECOND });
+          await stage.sleep(SECOND / 2);
+          stage.world.kill('n1');
+          await first;
+          stage.world.restart('n1');
+        },
+      });
+    },
+  });
+}
+
+/** A transfer that hangs between its calls in its first run. `later` is the code of the other runs. */
+function interruptedTransfer(later) {
+  let runs = 0;
+  const transfer = async (ctx, amount) => {
+    await pay(ctx, 'ann', -amount);
+    if (runs === 1) await hang();
+    await pay(ctx, 'ben', amount);
+    return (ctx.state.n += 1);
+  };
+  return (ctx, amount) => (++runs === 1 || later === undefined ? transfer(ctx, amount) : later(ctx, () => transfer(ctx, amount)));
+}
+
+describe('an interrupted operation', () => {
+  test('is finished although nobody calls, and leaves nothing', async () => {
+    const { result, eventLog } = await bank({
+      operations: { transfer: interruptedTransfer() },
+      async script({ crashDuring, sleep, balances, left, call }) {
+        await crashDuring('teller', 'transfer', 30);
+        await sleep(20 * SECOND);
+        return [await balances('ann', 'ben'), await left(), (await call('teller', 'transfer', 30, KEY)).result];
+      },
+    });
+    expect(result).toEqual([[-30, 30], 0, 1]);
+    expect(eventsOf(eventLog, 'operation.finish').map(({ body }) => body.outcome)).toEqual(['ok']);
+  });
+
+  test('is finished before the call that activates its actor', async () => {
+    const { result } = await bank({
+      services: () => [],
+      operations: { transfer: interruptedTransfer() },
+      script: ({ crashDuring, call }) => crashDuring('teller', 'transfer', 30).then(() => call('teller', 'add')),
+    });
+    expect(result.result).toBe(2);
+  });
+
+  test('goes on after the deadline of its caller, who is told that it may take effect', async () => {
+    const { result } = await bank({
+      config: { drainMicros: SECOND },
+      operations: { transfer: interruptedTransfer() },
+      async script({ call, balances }) {
+        const first = await call('teller', 'transfer', 30, { deadlineMicros: SECOND / 2 });
+        return [outcomeOf(first), (await call('teller', 'add')).result, await balances('ann', 'ben')];
+      },
+    });
+    expect(result).toEqual(['unknown timeout', 2, [-30, 30]]);
+  });
+
+  test('does not take the deadline of its caller for the failure of a call', async () => {
+    const transfer = async (ctx) => {
+      await pay(ctx, 'ann', -30);
+      await pay(ctx, 'ben', 30).catch(() => pay(ctx, 'ann', 30));
+    };
+    let isBusy = true;
+    const { result } = await bank({
+      operations: {
+        transfer,
+        pay: (ctx, amount) =>
+          ctx.actor.id === 'ben' && isBusy ? Promise.reject(new KelpieError('overloaded', 'busy')) : (ctx.state.n += amount),
+      },
+      async script(stage) {
+        await stage.call('teller', 'transfer', null, { deadlineMicros: 3 * SECOND });
+        isBusy = false;
+        await stage.sleep(5 * SECOND);
+        return stage.balances('ann', 'ben');
+      },
+    });
+    expect(result).toEqual([-30, 30]);
+  });
+
+  test('retries a record that throws with the same random values, and serves only reads meanwhile', async () => {
+    const keys = [];
+    const charge = async (ctx) => {
+      const key = ctx.random.int(1_000_000);
+      await ctx
+        .record('charge', () => (keys.push(key) < 6 ? Promise.reject(new Error('down')) : null))
+        .catch((cause) => Promise.reject(new Error('no charge', { cause })));
+      ctx.state.n = 10;
+    };
+    const { result } = await bank({
+      operations: { charge },
+      async script({ call }) {
+        await call('order', 'get');
+        const first = await call('order', 'charge');
+        const writes = [call('order', 'add'), call('order', 'pay', 100)];
+        const read = await call('order', 'get');
+        return [outcomeOf(first), read.result, keys.length < 6, Math.max(...(await Promise.all(writes)).map((write) => write.result))];
+      },
+    });
+    expect(result).toEqual(['unknown actor-error', 0, true, 111]);
+    expect([keys.length, new Set(keys).size]).toEqual([6, 1]);
+  });
+
+  test('is left to the next owner by a node that stops, which skips onDeactivate', async () => {
+    let hooks = 0;
+    let isDown = true;
+    const { result } = await bank({
+      nodes: 2,
+      hooks: { onDeactivate: (ctx) => void (hooks += Number(ctx.actor.id === 'order')) },
+      operations: {
+        charge: async (ctx) => void (ctx.state.n = await ctx.record('charge', () => (isDown ? Promise.reject(new Error('down')) : 7))),
+      },
+      async script({ call, world, owner, sleep, balances }) {
+        await call('order', 'charge');
+        world.stop(owner('order'));
+        await sleep(SECOND);
+        isDown = false;
+        await sleep(15 * SECOND);
+        return [await balances('order'), hooks];
+      },
+    });
+    expect(result).toEqual([[7], 0]);
+  });
+
+  test('that was a reminder is finished first too', async () => {
+    const transfer = interruptedTransfer();
+    const { result } = await bank({
+      operations: { start: (ctx) => ctx.reminders.set('rent', { afterMicros: 0 }), cancel: (ctx) => ctx.reminders.cancel('rent') },
+      hooks: { onReminder: (ctx) => transfer(ctx, 30) },
+      async script({ call, until, eventLog, sleep, world, balances }) {
+        await call('plan', 'start');
+        await until(() => eventsOf(eventLog, 'call.end').length > 0);
+        await sleep(SECOND / 2);
+        world.kill('n1');
+        world.restart('n1');
+        return [(await call('plan', 'cancel')).result, await balances('ann', 'ben')];
+      },
+    });
+    expect(result).toEqual([false, [-30, 30]]);
+  });
+
+  test('ends with a rejection, and is not listed', async () => {
+    const refunding = async (ctx) => {
+      await pay(ctx, 'ann', -30);
+      await pay(ctx, 'ann', 30);
+      throw rejection('refunded');
+    };
+    const { result } = await bank({
+      operations: { transfer: interruptedTransfer(refunding) },
+      async script({ crashDuring, call, stalled, balances }) {
+        await crashDuring('teller', 'transfer', 30);
+        return [(await call('teller', 'add')).result, await stalled.list(), await balances('ann')];
+      },
+    });
+    expect(result).toEqual([1, [], [0]]);
+  });
+});
+
+describe('an operation that can only fail again', () => {
+  const WITHDRAWAL = { actor: 'lab:ann', operation: 'pay', isCertain: false };
+
+  test.each([
+    ['has another argument', (ctx) => pay(ctx, 'ann', -31), 'idempotency-mismatch'],
+    ['returns without its call', () => null, 'idempotency-mismatch'],
+    ['no longer exists', () => Promise.reject(rejection('no such operation')), 'invalid-argument'],
+    ['has a bug after its call', (ctx) => pay(ctx, 'ann', -30).then(() => ctx.missing()), 'actor-error'],
+    ['has a result that cannot be stored', (ctx) => pay(ctx, 'ann', -30).then(() => 1n), 'invalid-argument'],
+  ])('stalls if it %s, and an operator can retry it after its results have expired', async (_, broken, code) => {
+    let isFixed = false;
+    const { result, counts } = await bank({
+      config: { outcomeKeptMicros: SECOND },
+      operations: { transfer: interruptedTransfer((ctx, correct) => (isFixed ? correct() : broken(ctx))) },
+      async script({ crashDuring, call, stalled, balances, sleep, left }) {
+        await crashDuring('teller', 'transfer', 30);
+        const other = (await call('teller', 'add')).result;
+        await sleep(60 * SECOND);
+        const listed = await stalled.list();
+        isFixed = true;
+        await stalled.retry(listed[0]);
+        await sleep(SECOND);
+        return { other, listed, after: [await balances('ann', 'ben'), await stalled.list(), await left()] };
+      },
+    });
+    expect(result.listed).toMatchObject([{ actor: 'lab:teller', request: 'key', operation: 'transfer', error: { code }, effectCount: 1 }]);
+    expect(result.listed[0].effects).toEqual([{ ...WITHDRAWAL, isCertain: expect.any(Boolean) }]);
+    expect([result.other, result.after]).toEqual([1, [[-30, 30], [], 0]]);
+    expect(counts['operations.stalled']).toBe(1);
+  });
+
+  test('stalls after finishMicros, and keeps its effects when an operator drops it', async () => {
+    const work = (ctx) => pay(ctx, 'ann', -30).then(() => ctx.record('charge', () => Promise.reject(new Error('down'))));
+    const { result } = await bank({
+      config: { finishMicros: 5 * SECOND },
+      operations: { work },
+      async script({ call, stalled, balances, platform }) {
+        await call('teller', 'work', null, KEY);
+        const startMicros = platform.clock.monotonicMicros();
+        await call('teller', 'add');
+        const waitedMicros = platform.clock.monotonicMicros() - startMicros;
+        const [listed] = await stalled.list();
+        const afterIt = await stalled.list(listed);
+        await stalled.drop(listed);
+        return { waitedMicros, listed, after: [afterIt, await stalled.list(), (await stalled.retry(listed)).code, await balances('ann')] };
+      },
+    });
+    expect(result.waitedMicros).toBeGreaterThan(4.9 * SECOND);
+    expect(result.waitedMicros).toBeLessThan(15 * SECOND);
+    expect(result.listed.effects).toEqual([
+      { ...WITHDRAWAL, isCertain: true },
+      { actor: 'lab:teller', operation: 'charge', isCertain: false },
+    ]);
+    expect(result.after).toEqual([[], [], 'not-found', [-30]]);
+  });
+
+  test.each([undefined, 2 * SECOND])('stays in the list of reminders with the period %s, and blocks no later one', async (everyMicros) => {
+    let deposits = 0;
+    let isFixed = false;
+    const { result } = await bank({
+      config: { outcomeKeptMicros: SECOND },
+      operations: {
+        start: (ctx) => ctx.reminders.set('rent', { afterMicros: 0, payload: 30, ...(everyMicros && { everyMicros }) }),
+        list: (ctx) => ctx.reminders.list(),
+        deposit: (ctx, amount) => (++deposits === 1 ? Promise.reject(rejection('closed')) : (ctx.state.n += amount)),
+      },
+      hooks: {
+        async onReminder(ctx, { payload }) {
+          if (ctx.state.n === 1 && !isFixed) return;
+          await pay(ctx, 'ann', -payload);
+          await ctx.call(labActor('ben'), 'deposit', payload).catch(async (error) => {
+            await pay(ctx, 'log', 1);
+            if (!isFixed) throw error;
+            await pay(ctx, 'ben', payload);
+          });
+          ctx.state.n += 1;
+        },
+      },
+      async script({ call, sleep, stalled, balances }) {
+        await call('plan', 'start');
+        await sleep(20 * SECOND);
+        const errors = (await call('plan', 'list')).result.map(({ error }) => error);
+        const [paid] = await balances('plan');
+        isFixed = true;
+        await stalled.retry((await stalled.list())[0]);
+        await call('plan', 'add');
+        const [ann, ben] = await balances('ann', 'ben');
+        return [errors, paid, ann + ben, await stalled.list()];
+      },
+    });
+    const stalled = 'invalid-argument: closed';
+    expect(result).toEqual([everyMicros ? [stalled, null] : [stalled], everyMicros ? 1 : 0, 0, []]);
+  });
+});
+
+test.each([2, 3, 4])('%d actors on different nodes that have had effects and wait for each other all finish', async (size) => {
+  const ids = ['a', 'b', 'c', 'd'].slice(0, size);
+  let sleep;
+  const send = async (ctx, next) => {
+    ctx.state.n -= 10;
+    await pay(ctx, 'fees', 1);
+    await sleep(SECOND);
+    await pay(ctx, next, 10);
+  };
+  const { result, eventLog } = await bank({
+    nodes: 3,
+    config: { placement: 'round-robin' },
+    operations: { send },
+    async script(stage) {
+      ({ sleep } = stage);
+      const startMicros = stage.platform.clock.monotonicMicros();
+      const outcomes = await Promise.all(ids.map((id, at) => stage.call(id, 'send', ids[(at + 1) % size])));
+      const isPrompt = stage.platform.clock.monotonicMicros() - startMicros < 15 * SECOND;
+      return [outcomes.map(outcomeOf), await stage.balances('fees', ...ids), isPrompt, new Set(ids.map(stage.owner)).size > 1];
+    },
+  });
+  expect(result).toEqual([ids.map(() => 'ok'), [size, ...ids.map(() => 0)], true, true]);
+  expect(eventsOf(eventLog, 'call.cycle').length).toBeGreaterThan(0);
+});
+
+test('a call that merely waits behind a slow operation is no cycle', async () => {
+  let sleep;
+  const operations = { slow: () => sleep(5 * SECOND), relay: (ctx, [id, operation]) => ctx.call(labActor(id), operation, null) };
+  const { eventLog } = await bank({
+    operations,
+    script(stage) {
+      ({ sleep } = stage);
+      return Promise.all([stage.call('a', 'relay', ['b', 'slow']), sleep(SECOND).then(() => stage.call('c', 'relay', ['a', 'add']))]);
+    },
+  });
+  expect(eventsOf(eventLog, 'call.cycle')).toEqual([]);
+});
+
+describe('no call is dropped:', () => {
+  const many = (count) => Array.from({ length: count }, (_, nth) => nth);
+  const inTurn = async (ctx, count) => {
+    for (const _ of many(count)) await pay(ctx, 'ann', 1);
+  };
+  test.each([
+    ['1,200 at once', (ctx) => Promise.all(many(1_200).map(() => pay(ctx, 'ann', 1))), 'ok', 1_200],
+    ['1,500 in a loop', (ctx) => inTurn(ctx, 1_500), 'ok', 1_500],
+    ['three in turn that are not awaited', (ctx) => void inTurn(ctx, 3), 'ok', 3],
+    [
+      'twenty before an error',
+      (ctx) => Promise.all([...many(20).map(() => pay(ctx, 'ann', 1)), Promise.reject(rejection('no'))]),
+      'error invalid-argument',
+      20,
+    ],
+  ])('%s', async (_, work, outcome, total) => {
+    const { result } = await bank({
+      operations: { work: async (ctx) => void (await work(ctx)) },
+      script: async ({ call, balances }) => [outcomeOf(await call('teller', 'work')), await balances('ann')],
+    });
+    expect(result).toEqual([outcome, [total]]);
+  });
+});
+
+describe('a call of an operation that has only read', () => {
+  const operations = {
+    take: (ctx) => (ctx.state.n > 0 ? ctx.state.n-- : 0),
+    check: () => Promise.reject(rejection('never')),
+    relay: (ctx, [operation, id, ...others]) =>
+      ctx.call(labActor(id), ...(others.length > 0 ? ['relay', [operation, ...others]] : [operation, null])),
+  };
+
+  test('makes no commit, through two actors too', async () => {
+    const { result } = await bank({
+      operations,
+      async script({ call, eventLog, left }) {
+        await call('a', 'relay', ['take', 'b', 'c']);
+        const before = eventsOf(eventLog, 'commit.start').length;
+        await call('a', 'relay', ['take', 'b', 'c']);
+        return [eventsOf(eventLog, 'commit.start').length - before, await left()];
+      },
+    });
+    expect(result).toEqual([0, 0]);
+  });
+
+  test('is sent again with a journal if it writes after all, and has its effect once', async () => {
+    const { result, eventLog } = await bank({
+      operations,
+      async script({ call, balances }) {
+        await call('a', 'relay', ['take', 'b', 'c']);
+        await call('c', 'pay', 5);
+        const taken = [await call('a', 'relay', ['take', 'b', 'c']), await call('a', 'relay', ['take', 'b', 'c'])];
+        return [taken.map((answer) => answer.result), await balances('c')];
+      },
+    });
+    expect(result).toEqual([[5, 4], [3]]);
+    expect(eventsOf(eventLog, 'invoke.start').filter(({ body }) => body.onlyReads && body.operation === 'relay')).toHaveLength(1);
+  });
+});
