@@ -24,6 +24,8 @@ const IMPORTED_BY_PATH = [
 const SHIPPED = ['faults', 'invariants', 'reports', 'runner', 'scenarios', 'specs', 'src'];
 const BENCH_ENTRIES = [
   'bench/main.ts',
+  'bench/actor-calls/main.ts',
+  'bench/actor-calls/turn.ts',
   'bench/node-process.ts',
   'bench/postgres-process.ts',
   'bench/search/main.ts',

@@ -21,7 +21,7 @@ export const programs: WorkloadPart<ProgramOperation> = {
       clients: Array.from({ length: clients }, (_, before) => before + 1),
       chaosMicros: workMicros,
       operations: 12 * rounds * Math.min(work, WORK_MAX),
-      features: { limits: 'never' },
+      features: { limits: 'never', finishing: 'always' },
     }),
   // A client does not wait for a response before its next call, or one actor that hangs would end the workload.
   async perform(user, operations) {

@@ -34,6 +34,8 @@ const FEATURES = {
   workflows: 5,
   /** Workflows whose runs differ, because they read something that changes. */
   differences: 6,
+  /** No operation fails in every run after an effect. One that does holds its actor for `finishMicros`, ten minutes by default. */
+  finishing: 0,
   /** See `bulk-operations.ts`. */
   bulk: 10,
   /** What real code does, often by mistake. */
@@ -142,7 +144,9 @@ class ProgramGenerator implements WorkflowParts {
     add('slow', () => ({ do: 'sleep', micros: random.pick(SLEEPS_MICROS), ...(random.chance(1, 2) ? { heedsSignal: true } : {}) }));
     add('hangs', () => ({ do: 'hang' }));
     add('scribbles', () => ({ do: 'scribble' }));
-    return isWorkflow ? steps : steps.map((step) => this.#withHabits(step));
+    const mayHold = depth > 0 || steps.some((step) => step.do === 'call' || step.do === 'record');
+    const program = mayHold && this.sometimes('finishing', 1) ? steps.flatMap(failingOnlyAtFirst) : steps;
+    return isWorkflow ? program : program.map((step) => this.#withHabits(step));
   }
 
   anyActor(): string {
@@ -302,6 +306,12 @@ class ProgramGenerator implements WorkflowParts {
     if (/^(?:kv\.|call$)/.test(step.do) && this.sometimes('concurrency', 2)) return { ...step, ...scribbles, awaits: 'at-end' };
     return { ...step, ...scribbles, ...(this.#random.chance(1, 3) ? { catches: true } : {}) };
   }
+}
+
+function failingOnlyAtFirst(step: Step): Program {
+  if (step.do === 'hang') return [];
+  const isRetried = step.do === 'throw' ? isRetriable(step.what) : step.do === 'record' && step.throws !== undefined;
+  return isRetried ? [{ runs: 2, ...step }] : [step];
 }
 
 function drawFeatures(random: Random, { features: choice = {} }: GeneratorOptions): ReadonlySet<Feature> {

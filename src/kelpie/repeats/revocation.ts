@@ -31,11 +31,10 @@ export async function sendAttempt(attempt: Attempt, store: () => Promise<void>):
   const { entry, isOpen, send } = attempt;
   const watched: OutgoingCall = { ...attempt.call, noteRemains: (remains) => (attempt.remains = remains) };
   const call = renamed(watched, entry);
-  if (!isOpen) return send(call);
   let rejection: KelpieError | undefined;
   const response = await send(call).catch((thrown: unknown) => {
     const error = KelpieError.from(thrown);
-    if (attempt.remains === 'final') throw error;
+    if (!isOpen || attempt.remains === 'final') throw error;
     // Under a new id, the called actor would make its own calls twice.
     if (error.unsure || error.retriable || attempt.remains !== undefined || entry.hasRemains) throw error.asUnsure();
     rejection = error;

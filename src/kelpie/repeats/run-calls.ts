@@ -226,7 +226,7 @@ export class RunCalls {
     if (!call.isAwaited() || noted === undefined || noted.error !== undefined || noted.result !== undefined) return error;
     // A reminder may wait for something outside by a record that throws, and may stop waiting.
     const mayHaveEffect = noted.mayHaveEffect && error.unsure && !(isRecord && journal.isOfDelivery);
-    const failed = { ...noted, mayHaveEffect, ...(remains !== undefined && { hasRemains: true as const }) };
+    const failed = { ...entry, mayHaveEffect, ...(remains !== undefined && { hasRemains: true as const }) };
     journal.set(number, failed);
     this.#provisional.set(number, { ...failed, ...storedError(error, this.#runtime.parts.withoutCredentials) });
     if (remains === 'final') this.#settled.set(number, 'error');

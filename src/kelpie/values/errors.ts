@@ -148,10 +148,10 @@ export class OutdatedCodeError extends KelpieError {
   }
 }
 
-/** A call with `onlyReads` has turned out to need a journal, and has had no effect. No caller's code gets it. */
+/** A call with `onlyReads` has turned out to need a journal, and has had no effect. Its run is rolled back. */
 export class WouldWriteError extends KelpieError {
   constructor() {
-    super('invalid-argument', 'the call was sent as a read, and is sent again to write');
+    super('actor-deactivated', 'this run was tried as a read, and is repeated because it writes');
   }
 }
 
