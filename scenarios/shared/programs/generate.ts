@@ -310,8 +310,8 @@ class ProgramGenerator implements WorkflowParts {
 
 function failingOnlyAtFirst(step: Step): Program {
   if (step.do === 'hang') return [];
-  const isRetried = step.do === 'throw' ? isRetriable(step.what) : step.do === 'record' && step.throws !== undefined;
-  return isRetried ? [{ runs: 2, ...step }] : [step];
+  if ((step.do === 'throw' && isRetriable(step.what)) || (step.do === 'record' && step.throws !== undefined)) return [{ runs: 2, ...step }];
+  return [step];
 }
 
 function drawFeatures(random: Random, { features: choice = {} }: GeneratorOptions): ReadonlySet<Feature> {
