@@ -17,7 +17,8 @@ import { asGoodAsBefore } from './limits/as-good-as-before.js';
 import { atomicCommit } from './fdb-transaction/atomic-commit.js';
 import { atomicVisibility } from './wal/atomic-visibility.js';
 import { auditsMatchRequests } from './responses/audits-match-requests.js';
-import { begunOperationsFinish } from './safety/begun-operations-finish.js';
+import { begunOperationsFinish } from './operations/begun-operations-finish.js';
+import { effectsHappenOnce } from './operations/effects-happen-once.js';
 import { bufferEmptyWhenIdle } from './actor-state/buffer-empty-when-idle.js';
 import { callsAreNotOvertaken } from './safety/calls-are-not-overtaken.js';
 import { cancelledRemindersStaySilent } from './reminders/cancelled-reminders-stay-silent.js';
@@ -128,6 +129,7 @@ const all: readonly Invariant[] = [
   atomicVisibility,
   auditsMatchRequests,
   begunOperationsFinish,
+  effectsHappenOnce,
   bufferEmptyWhenIdle,
   callsAreNotOvertaken,
   cancelledRemindersStaySilent,

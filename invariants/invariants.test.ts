@@ -22,6 +22,7 @@ import { withoutSpec } from './fixtures/without-spec.js';
 import { programs } from './fixtures/programs.js';
 import { quantities } from './fixtures/quantities.js';
 import { registry } from './fixtures/registry.js';
+import { operations } from './fixtures/operations.js';
 import { reminders } from './fixtures/reminders.js';
 import { requests } from './fixtures/requests.js';
 import { sandboxes } from './fixtures/sandboxes.js';
@@ -70,6 +71,7 @@ const EXAMPLES: Examples = {
   ...programs,
   ...quantities,
   ...registry,
+  ...operations,
   ...reminders,
   ...requests,
   ...sandboxes,

@@ -282,3 +282,26 @@ export const sandbox = groupOf({
   main: ['sandbox.change', 'sandbox.run'],
   others: [],
 });
+
+/**
+ * An operation that has had an effect outside its actor runs to its end before another one changes that actor, and each effect happens once.
+ * @example
+ * simulation('my system', { invariants: [operations] }, program);
+ */
+export const operations = groupOf({
+  name: 'operations',
+  module: 'KelpieOperations',
+  main: ['call.start', 'record.start'],
+  others: [
+    'call.end',
+    'commit.conflict',
+    'commit.done',
+    'commit.start',
+    'invoke.end',
+    'invoke.start',
+    'operation.interrupt',
+    'operation.stall',
+    'reminder.clock',
+    'reminder.fail',
+  ],
+});

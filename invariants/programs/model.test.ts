@@ -4,6 +4,7 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { type ActorData, checkedState, execute, NO_DATA, rejectionBySender, stateOf } from './model.js';
 import type { Call, Program } from './program.js';
 import { ReminderTimes } from './reminder-times.js';
+import { Repeats } from './repeats.js';
 import { Run } from './run.js';
 
 const run = (steps: Program, before = NO_DATA, actor = 'plain:a', name = 'r') =>
@@ -73,7 +74,7 @@ describe('a reminder that repeats every second', () => {
   function fire(before: ActorData, dueMicros: number, lateMicros: number) {
     const entry = { is: 'onReminder', name: 'r', dueMicros, reminder: listed } as const;
     const begin = { type: 'program.begin', actor: 'plain:a', run: 'r1', request: 'q', version: 0, entry } as const;
-    return new Run(eventOf(0, begin), begin, { before, token: 1, send: undefined, lateMicros }).judge();
+    return new Run(eventOf(0, begin), begin, { before, token: 1, send: undefined, lateMicros }, new Repeats()).judge();
   }
 
   it.each([

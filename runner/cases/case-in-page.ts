@@ -5,7 +5,7 @@ import { readText } from '../../src/text/text-file.js';
 
 const FETCH_MS_MAX = 30_000;
 
-export const isUrl = (address: string): boolean => /^https?:\/\//.test(address);
+const isUrl = (address: string): boolean => /^https?:\/\//.test(address);
 
 /** The last part of its address, without the ending. */
 export const pageName = (address: string): string => basename(isUrl(address) ? new URL(address).pathname : address).replace(/\.html?$/, '');

@@ -9,6 +9,7 @@ export {
   fdbTransaction,
   lease,
   migration,
+  operations,
   registry,
   reminders,
   sandbox,

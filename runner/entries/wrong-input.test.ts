@@ -76,7 +76,7 @@ test.each(['env', 'stdin'])('a sandbox command has no field %s', (field) => {
   expect(() => checkedCommand({ program: 'one', timeoutMicros: 1, outputBytesMax: 1, [field]: 'x' })).toThrow(`has no option '${field}'`);
 });
 
-const RETIRED = ['strict', 'failsOnHandlerAssertion', 'retriesAssertions', 'hooksInRuns', 'ignoresNames'];
+const RETIRED = ['strict', 'failsOnHandlerAssertion', 'retriesAssertions', 'hooksInRuns', 'ignoresNames', 'strictCalls'];
 
 test.each<readonly [string, (options: object) => unknown]>([
   ['simulation', withOptions],

@@ -17,7 +17,7 @@ test.each([
     await sim.host('app', async () => {
       await times(
         count,
-        start((callback) => setTimeout(callback, 100), 'timer'),
+        start((callback) => setTimeout(() => callback(), 100), 'timer'),
       );
       await times(count, start(setImmediate, 'immediate'));
     }).finished;

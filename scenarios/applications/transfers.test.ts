@@ -1,17 +1,19 @@
 import { expect, test } from 'vitest';
-import { KelpieError } from '../../src/kelpie/values/errors.js';
 import type { User } from './application.js';
-import { transfers } from './transfers.js';
+import { OPENING, transfers } from './transfers.js';
 
-test('transfers are at rest only when no order is indeterminate', async () => {
-  const rejected = new KelpieError('actor-error', 'the call is suspected', { unsure: true });
-  const errors = [rejected, rejected, new KelpieError('invalid-argument', 'the transfer was refunded')];
-  const user = {
-    name: 'order',
-    random: { chance: () => false, between: () => 1 },
-    actor: () => ({ freeze: () => Promise.resolve(), transfer: () => Promise.reject(errors.shift()) }),
-  } as unknown as User;
+test.each([
+  [0, undefined],
+  [7, 'a transfer has stayed half done while nobody called'],
+])('transfers with %i missing are at rest only if that is 0, even if a later call would finish them', async (missing, finding) => {
+  const total = 2 * OPENING;
+  const wallet = (id) => ({
+    freeze: async () => {},
+    balance: async () => OPENING - (id === 'ann' ? missing : 0),
+    total: async () => total,
+  });
+  const user = { name: 'order', actor: (_, id) => wallet(id) } as unknown as User;
   const owner = transfers.owner();
-  await owner.use?.(user);
-  expect([await owner.isAtRest?.(user), await owner.isAtRest?.(user), await owner.isAtRest?.(user)]).toEqual([false, true, true]);
+  expect(await owner.isAtRest?.(user)).toBe(missing === 0);
+  expect(await owner.audit(user)).toBe(finding);
 });

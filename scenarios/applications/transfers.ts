@@ -5,7 +5,7 @@ import { type Context, defineActor } from '../../src/kelpie/actor/define-actor.j
 import { KelpieError } from '../../src/kelpie/values/errors.js';
 import { type Application, type Deployment, failureOf, type User } from './application.js';
 
-const OPENING = 100;
+export const OPENING = 100;
 const PATIENCE_MICROS: readonly Micros[] = [20_000, 60_000, SECOND, 30 * SECOND];
 
 type CallOptions = { readonly requestId: string; readonly deadlineMicros?: Micros };

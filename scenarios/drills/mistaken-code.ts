@@ -63,7 +63,7 @@ const misuse: Step = async (rig) => {
     { stateSchema: {} },
     { stateSchema: null },
     { version: 'x' },
-    { strictCalls: 'yes' },
+    { strictCalls: false },
     ...['onActivate', 'onDeactivate', 'onEnd', 'onReminder'].map((hook) => ({ [hook]: 1 })),
   ];
   const proxy = actorCalls(() => Promise.resolve(1))(Profile, 'a');

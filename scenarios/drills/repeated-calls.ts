@@ -2,18 +2,17 @@
  * An operation that calls other actors runs again: after a kill or a lost response that is aimed at one of its calls, or after its own error. Each
  * call must take effect once, and a run that takes another path must not go unnoticed.
  */
-import { SECOND } from '../../src/core/time.js';
 import { repeatPrefixes } from '../../src/kelpie/storage/keys.js';
 import type { ActorRef } from '../../src/kelpie/values/ids.js';
 import type { Json } from '../../src/kelpie/values/json.js';
-import { add, type CellContext, type Code, read } from './rig/cells.js';
+import { add, type CellContext, type Code } from './rig/cells.js';
 import { breaking, drill, LOSES_LEASES, type Step } from './rig/drill.js';
-import { MOMENT_MICROS, settled } from './rig/rig.js';
+import { MOMENT_MICROS } from './rig/rig.js';
 import { BINDING_STEPS } from './repeated-calls/bindings.js';
 import { COMPENSATION_STEPS } from './repeated-calls/compensations.js';
 import { RECORD_STEPS } from './repeated-calls/recorded.js';
 import { REMINDER_STEPS } from './repeated-calls/reminders.js';
-import { CALLER, INTERRUPTIONS, MISMATCH, Setting, thenFailing } from './repeated-calls/setting.js';
+import { INTERRUPTIONS, MISMATCH, Setting, thenFailing } from './repeated-calls/setting.js';
 
 const CALLS = 3;
 

@@ -19,7 +19,6 @@ import type { Scenario as UserScenario } from '../../src/core/user-scenario.js';
 import { auditDatabase } from '../shared/audit/audit.js';
 import { BUGGIFY_POINTS } from '../../src/kelpie/buggify.js';
 import { type Calls, callsThrough } from '../../src/kelpie/calls/calls.js';
-import { wrongStrictCalls } from '../../src/kelpie/actor/strict-calls-option.js';
 import { replaceOrdinaryInputs } from '../../src/kelpie/hosting/ordinary-inputs.js';
 import { clusterServices } from '../../src/kelpie/cluster-services.js';
 import type { CallResult, KelpieClient } from '../../src/kelpie/calls/client.js';
@@ -104,7 +103,6 @@ const OPTIONS: OptionNames<Program> = {
   sometimes: true,
   faults: true,
   timeInCallbacks: true,
-  strictCalls: true,
   failsOnCallMismatch: true,
   expiresResults: true,
 };
@@ -126,8 +124,6 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
   checkShape(`simulation '${name}'`, options, OPTIONS);
   checkFaults(`simulation '${name}'`, options.faults);
   checkValues(name, options);
-  const wrong = wrongStrictCalls(options, `simulation '${name}'`);
-  if (wrong !== undefined) throw new UsageError(wrong);
   const sizes: Sizes = { nodes: options.nodes, clients: options.clients, operations: Object.keys(options.operations) };
   const runs = new Attached<object, Promise<SharedRun>>();
   const sharedBy = (stage: Stage<ActorSimulationParts>): Promise<SharedRun> => {

@@ -142,7 +142,7 @@ Other ==
     /\ ~InRun
     /\ phase # "Stalling" \/ yielded
     /\ stored # "Open" \/ yielded \/ Bug = "NotFirst"
-    /\ wrong' = IF stored = "Open" /\ effects > 0 /\ ~yielded THEN "Overtaken" ELSE wrong
+    /\ wrong' = IF stored \in {"Absent", "Open"} /\ effects > 0 /\ ~yielded THEN "Overtaken" ELSE wrong
     /\ phase' = "Idle"
     /\ UNCHANGED <<stored, call, yielded>>
 
@@ -171,16 +171,10 @@ Next ==
 Spec == Init /\ [][Next]_vars
 
 -----------------------------------------------------------------------------
-\* The store knows of every operation that has had an effect.
-EffectIsStored == effects > 0 => stored # "Absent"
-
 EffectOnce == effects <= 1
 
-\* No other operation changes the actor between two runs.
-FinishedFirst == wrong # "Overtaken"
-
-\* No deadline and no crash ends an operation that has had an effect.
-NotAbandoned == wrong # "Abandoned"
+\* No other operation changes the actor between two runs, and no deadline or crash ends an operation that has had an effect.
+FinishedFirst == wrong = "Nothing"
 
 -----------------------------------------------------------------------------
 \* The actor is woken for an open operation, and not every run is interrupted.

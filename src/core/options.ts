@@ -19,6 +19,8 @@ export interface RetiredOptions {
   readonly hooksInRuns?: boolean;
   /** @deprecated It is always on. */
   readonly ignoresNames?: boolean;
+  /** @deprecated It changes nothing. */
+  readonly strictCalls?: boolean;
 }
 
 const DEFAULTS: readonly unknown[] = ['0.6', '0.7', '0.8', '0.10'] satisfies Defaults[];
@@ -31,6 +33,7 @@ const RETIRED: Readonly<Record<keyof RetiredOptions, string>> = {
   retriesAssertions: 'assert after sim.eventually what must not be retried',
   hooksInRuns: 'move what must run only once to beforeAll and afterAll',
   ignoresNames: "declare what is harmless with 'rejections', 'looseResponses' or 'bestEffort'",
+  strictCalls: 'every operation follows one rule; see "Upgrading" in the changelog',
 };
 
 /** Checks that are on unless they are set to false. A scenario without a value of its own takes the config's. */
@@ -124,11 +127,18 @@ export function checkSwitches(owner: string, given: object): void {
     if (value !== undefined && typeof value !== 'boolean')
       rejectInput(`${owner}: ${name} must be true or false, not ${JSON.stringify(value)}`);
   }
+  const wrong = wrongRetired(owner, given);
+  if (wrong !== undefined) rejectInput(wrong);
+}
+
+/** The message for the first retired option that asks for what is gone. */
+export function wrongRetired(owner: string, given: object): string | undefined {
   for (const [name, remedy] of Object.entries(RETIRED)) {
     const value: unknown = Reflect.get(given, name);
     if (value === undefined || (name === 'defaults' ? DEFAULTS.includes(value) : Boolean(value))) continue;
-    rejectInput(`${owner}: '${name}: ${JSON.stringify(value)}' is not supported. Remove it; ${remedy}`);
+    return `${owner}: '${name}: ${JSON.stringify(value)}' is not supported. Remove it; ${remedy}`;
   }
+  return undefined;
 }
 
 /** `checkOptions` and `checkSwitches`, for the options of a test, a config or a description. */

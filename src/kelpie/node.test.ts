@@ -309,8 +309,8 @@ describe('calls between actors', () => {
     expect(eventsOf(eventLog, 'call.reject')).toHaveLength(2);
   });
 
-  test('are limited in number', async () => {
-    const { result } = await lab({
+  test('wait for a place beyond their limit', async () => {
+    const { result, eventLog } = await lab({
       config: { callsInFlight: 2 },
       operations: {
         fan: async (ctx, count: number) => {
@@ -320,7 +320,8 @@ describe('calls between actors', () => {
       },
       script: async ({ call }) => [await call('a', 'fan', 2), await call('a', 'fan', 3)],
     });
-    expect(result).toEqual([ok(['ok', 'ok']), ok(['ok', 'ok', 'overloaded'])]);
+    expect(result).toEqual([ok(['ok', 'ok']), ok(['ok', 'ok', 'ok'])]);
+    expect(Math.max(...eventsOf(eventLog, 'call.start').map(({ body }) => body.inFlight))).toBe(2);
   });
 
   test('take effect once although the caller runs again', async () => {

@@ -11,7 +11,7 @@ import type { TaskLane } from './primitives/lane.js';
 import type { LeaseJudge } from './ownership/lease-judge.js';
 import type { ReminderClock } from './reminders/reminder-clock.js';
 import type { KnownReads } from './repeats/known-reads.js';
-import type { WithInputs } from './repeats/recorded-inputs.js';
+import type { WithInputs } from './repeats/input.js';
 import type { TermStamps } from './ownership/term-stamps.js';
 import type { Capacities } from './settings/capacities.js';
 

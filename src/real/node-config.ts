@@ -105,9 +105,7 @@ const nodeConfig = z
     /** Memory for active actors, by an estimate of their states. By default half of the heap's limit. */
     actorBytesMax: z.int().min(1_000_000).optional(),
     /** Deprecated. It changes nothing. */
-    strictCalls: z
-      .literal(true, 'every operation now follows one rule, so remove this field; see "Upgrading from 0.10.0" in the changelog')
-      .optional(),
+    strictCalls: z.literal(true, 'every operation now follows one rule, so remove this field; see "Upgrading" in the changelog').optional(),
   })
   .refine(({ secretFile, secretFromEnvironment }) => secretFile === undefined || secretFromEnvironment === undefined, {
     path: ['secretFromEnvironment'],

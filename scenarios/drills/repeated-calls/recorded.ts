@@ -1,13 +1,11 @@
 /** What a repeat gets again: the time and randomness of `ctx`, long results and errors, the order of parallel calls, and the results of `ctx.record`. */
-import { SECOND } from '../../../src/core/time.js';
-import { repeatPrefixes } from '../../../src/kelpie/storage/keys.js';
 import { KelpieError } from '../../../src/kelpie/values/errors.js';
 import type { ActorRef } from '../../../src/kelpie/values/ids.js';
 import type { Json } from '../../../src/kelpie/values/json.js';
-import { add, cell, type CellContext, type Code, RUN } from '../rig/cells.js';
+import { add, cell, type CellContext, type Code } from '../rig/cells.js';
 import { breaking, LOSES_LEASES, type Step } from '../rig/drill.js';
-import { MOMENT_MICROS, settled } from '../rig/rig.js';
-import { INTERRUPTIONS, MISMATCH, REJECTED, rejection, Setting, thenFailing, unless } from './setting.js';
+import { MOMENT_MICROS } from '../rig/rig.js';
+import { INTERRUPTIONS, REJECTED, rejection, Setting, thenFailing, unless } from './setting.js';
 
 /** Adds 1, whatever its argument is. */
 const count: Code = (ctx, place) => add(ctx, { ...place, argument: 1 });

@@ -1,16 +1,14 @@
 /** Reminders that fail after their calls. One that waits for a change gets to see it, and one that can only fail again blocks no later period. */
-import type { Bytes, Micros } from '../../../src/core/ports.js';
+import type { Micros } from '../../../src/core/ports.js';
 import { SECOND } from '../../../src/core/time.js';
 import { Reminders } from '../../../src/kelpie/reminders/reminders.js';
 import { ON_REMINDER } from '../../../src/kelpie/calls/call-messages.js';
-import { withoutSuffix } from '../../../src/kelpie/repeats/repeat-keys.js';
 import { repeatPrefixes } from '../../../src/kelpie/storage/keys.js';
 import { type ActorRef, requestId } from '../../../src/kelpie/values/ids.js';
-import { fromUtf8 } from '../../../src/kelpie/values/json.js';
 import { add, cell, type Code, read } from '../rig/cells.js';
 import { breaking, type Step } from '../rig/drill.js';
-import { MOMENT_MICROS, type NodePlan, type Rig, settled } from '../rig/rig.js';
-import { CALLEE, CALLER, rejection, Setting, storedEntries, thenFailing, transferOf, unless } from './setting.js';
+import { type NodePlan, type Rig, settled } from '../rig/rig.js';
+import { CALLEE, CALLER, rejection, Setting, storedEntries, transferOf, unless } from './setting.js';
 
 const PLAN: NodePlan = { services: () => [new Reminders()], config: { outcomeKeptMicros: SECOND } };
 const PERIOD_MICROS: Micros = SECOND;
@@ -150,22 +148,6 @@ const recordedOnce: Step = async (rig) => {
   await written(rig, caller, 'end');
   rig.expect('the attempts and the mails of a reminder', [attempts, mails], [2, 1]);
 };
-
-const WAYS = [
-  'has no error',
-  'only reads',
-  'imports',
-  'is rejected',
-  'is rejected, and reads',
-  'counts',
-  'fires once',
-  'fires rarely',
-  'waits outside',
-  'waits for an actor',
-  'waits for a key',
-  'waits for its state',
-  'waits, and then stops sooner',
-] as const;
 
 export const REMINDER_STEPS: Readonly<Record<string, Step>> = {
   waiting,

@@ -91,7 +91,7 @@ export const INTERRUPTIONS: Readonly<Record<string, (setting: Setting) => void>>
   'a lost lease': ({ rig }) => void rig.access(CALLER).dispatcher.leases.loseAll(),
 };
 
-export const decodeEntry = (stored: Bytes = new Uint8Array()): JournalEntry =>
+const decodeEntry = (stored: Bytes = new Uint8Array()): JournalEntry =>
   decodeRecord<JournalEntry>(stored, 'an entry', { target: 'string', operation: 'string', mayHaveEffect: 'boolean' });
 
 /** Those of the one journal under this prefix. */

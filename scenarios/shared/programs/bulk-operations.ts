@@ -30,6 +30,8 @@ interface Kind extends Scale {
 const DEADLINE_MICROS: Micros = 10 * SECOND;
 /** More calls in a row take longer than an operation may. */
 const CALLS_IN_A_ROW_MAX = 40;
+/** More entries than one page of a journal. Seeds reach the limit of calls by lowering it. */
+const CALLS_LARGE = 1_001;
 const APPEND: Step = { do: 'state.append', value: 'one of many', how: 'in-place' };
 
 const inTurn = (actor: string, programs: readonly Program[]): readonly Burst[] => programs.map((steps) => [{ actor, steps }]);
@@ -80,7 +82,7 @@ function manyActors(random: Random, size: number, { nodes }: BulkOptions): reado
 const KINDS: Readonly<Record<string, Kind>> = {
   keys: { large: REAL_CAPACITIES.keysPerPage + 10, oneIn: 20, draw: manyKeys },
   reminders: { large: REAL_CAPACITIES.remindersPerActor + 1, oneIn: 40, draw: manyReminders },
-  calls: { large: REAL_CAPACITIES.journaledCalls + 1, oneIn: 150, draw: manyCalls },
+  calls: { large: CALLS_LARGE, oneIn: 150, draw: manyCalls },
   actors: { large: ACTORS_PER_TRANSACTION_MAX + 10, oneIn: 80, draw: manyActors },
 };
 

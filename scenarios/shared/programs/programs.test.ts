@@ -68,24 +68,17 @@ describe('generated programs', () => {
     expect(crowded.map(generatedActors.optionsFor)).toEqual(crowded.map(() => ({ timeInCallbacks: false })));
   });
 
-  it('get a recorded result again with strictCalls, and cannot record in a case of an earlier release', async () => {
+  it('get a recorded result again', async () => {
     const run = caseOf([
       call([
         { do: 'record', name: 'pay', value: 1 },
         { do: 'throw', what: 'overloaded', runs: 1 },
       ]),
     ]);
-    const recordedWith = async (more) => {
-      const result = await simulate(
-        { ...run, workload: { ...run.workload, ...more } },
-        { scenario: generatedActors, faults, record: true },
-      );
-      expect(result.run.violations).toEqual([]);
-      return result.trace.flatMap(({ body }) => (body.type === 'program.recorded' ? body.seen : []));
-    };
-    const [first, ...later] = await recordedWith({ strictness: { node: false, plain: true } });
+    const result = await simulate(run, { scenario: generatedActors, faults, record: true });
+    expect(result.run.violations).toEqual([]);
+    const [first, ...later] = result.trace.flatMap(({ body }) => (body.type === 'program.recorded' ? body.seen : []));
     expect(later).toEqual([first]);
-    expect(await recordedWith({})).toEqual(['throws invalid-argument']);
   });
 
   it('pass with a deadline of 0, to which shrinking takes them', async () => {

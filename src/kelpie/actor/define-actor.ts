@@ -7,9 +7,8 @@ import { type ActorRef, actorRef } from '../values/ids.js';
 import type { Json } from '../values/json.js';
 import { unshared } from '../values/unshared.js';
 import { checkedBy, checkIsSchema, type Schema } from './schema.js';
-import { wrongStrictCalls } from './strict-calls-option.js';
 import { StateSchema } from './state-schema.js';
-import { type OptionNames, wrongField } from '../../core/options.js';
+import { type OptionNames, wrongField, wrongRetired } from '../../core/options.js';
 import { isObject } from '../../core/values.js';
 
 /** What the code of an actor may use while it runs. */
@@ -60,7 +59,6 @@ const FIELDS: OptionNames<ActorOptions<string, unknown, unknown>> = {
   stateSchema: true,
   operations: true,
   idleMicros: true,
-  strictCalls: true,
   version: true,
   migrate: true,
   accept: true,
@@ -108,7 +106,7 @@ type Run = ((ctx: object, argument: unknown) => unknown) & { readonly [ARGUMENT]
 export function defineActor<const Name extends string, State, Operations extends Readonly<Record<string, Operation<State>>>>(
   options: ActorOptions<Name, State, Operations>,
 ): ActorDefinition<Name, State, Operations> {
-  const wrong = wrongField('defineActor', options, FIELDS) ?? wrongStrictCalls(options, options.name);
+  const wrong = wrongField('defineActor', options, FIELDS) ?? wrongRetired(options.name, options);
   if (wrong !== undefined) throw new KelpieError('invalid-argument', wrong);
   const { name, state, stateSchema, operations, ...others } = options;
   const { namespace } = actorRef(name, 'any');

@@ -41,8 +41,8 @@ describe('an invocation', () => {
         judges.database = (event) => {
           if (event.operation !== 'commit' || event.readOnly) return undefined;
           commits += 1;
-          // The first commit is that of the called actor, the second one that of its caller.
-          if (commits !== 2) return undefined;
+          // The journal and the called actor commit before the caller.
+          if (commits !== 3) return undefined;
           conflicts += 1;
           return { kind: 'fail', code: 1020, applied: false };
         };
@@ -382,7 +382,7 @@ describe('a failure of an actor that has called another one', () => {
       operations: {
         try: (ctx: LabContext, payload: never) => runs[Math.min(run++, runs.length - 1)]?.(ctx, payload),
         expire: () => {
-          aheadMicros += 20_000_000;
+          aheadMicros = 20_000_000;
           return null;
         },
       },
@@ -428,8 +428,8 @@ describe('a failure of an actor that has called another one', () => {
 
   // A call of the first activation may arrive after the next activation's call was refused.
   test('is unsure when its activation ended during the run, and its repeated calls look up their outcomes', async () => {
-    const loseLease = (ctx: LabContext): Promise<never> => ctx.call(labActor('b'), 'expire', null).then(hang);
-    const after = (ctx: LabContext): Promise<never> => ctx.call(labActor('b'), 'get', null).then(refuse);
+    const loseLease = (ctx: LabContext): Promise<Json> => ctx.call(labActor('b'), 'expire', null);
+    const after = (ctx: LabContext): Promise<never> => loseLease(ctx).then(refuse);
     expect(await failureOf([(ctx) => callB(ctx).then(() => loseLease(ctx)), (ctx) => callB(ctx).then(() => after(ctx))])).toEqual({
       code: 'invalid-argument',
       unsure: true,

@@ -31,7 +31,7 @@ export class WaitGraph {
   async awaitedBy(actor: ActorKey): Promise<ReadonlySet<ActorKey>> {
     const found = new Set([actor]);
     for (let latest = [actor]; latest.length > 0 && found.size < ACTORS_MAX; ) {
-      const awaited = await Promise.all(latest.map((one) => this.#awaitedHere(one) ?? this.#awaitedElsewhere(one)));
+      const awaited = await Promise.all(latest.map(async (one) => this.#awaitedHere(one) ?? this.#awaitedElsewhere(one)));
       latest = [...new Set(awaited.flat())].filter((one) => !found.has(one));
       for (const one of latest) found.add(one);
     }

@@ -372,7 +372,7 @@ describe('a call between actors', () => {
     expect(result).toEqual(['done', ok(1)]);
   });
 
-  test('stays unsure when it fails for certain but was made before by a run that a conflict rolled back', async () => {
+  test('is not sent again by the run after a conflict, so an overload of its target does not fail it', async () => {
     let refused = 0;
     let conflicts = 0;
     const { result, eventLog } = await lab({
@@ -401,13 +401,13 @@ describe('a call between actors', () => {
       script: async ({ call, nodes }) => {
         await call('a', 'read', 'key');
         const passed = nodes.get('n1')?.invoke(labActor('a'), 'pass', null) ?? Promise.reject(new Error('n1 is not up'));
-        const { code, unsure } = KelpieError.from(await passed.catch((error: unknown) => error));
+        await passed;
         refused = 100;
-        return { code, unsure, added: await call('b', 'get') };
+        return call('b', 'get');
       },
     });
-    expect(eventsOf(eventLog, 'call.end').map(({ body }) => body.outcome)).toEqual(['ok', 'overloaded']);
-    expect(result).toEqual({ code: 'overloaded', unsure: true, added: ok(1) });
+    expect(eventsOf(eventLog, 'call.end').map(({ body }) => body.outcome)).toEqual(['ok']);
+    expect(result).toEqual(ok(1));
   });
 
   test('fails when there is no time for another attempt', async () => {

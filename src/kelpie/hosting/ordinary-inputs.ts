@@ -5,7 +5,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import crypto from 'node:crypto';
 import { syncBuiltinESMExports } from 'node:module';
-import type { Input, WithInputs } from '../repeats/recorded-inputs.js';
+import type { Input, WithInputs } from '../repeats/input.js';
 import type { Json } from '../values/json.js';
 
 type Source = (this: unknown, ...given: unknown[]) => Json;

@@ -10,7 +10,7 @@ import { LocalCaller } from '../calls/local-caller.js';
 import { KelpieNode } from '../node.js';
 import type { NodeAccess } from '../node-service.js';
 import { correctParts } from '../parts.js';
-import type { WithInputs } from '../repeats/recorded-inputs.js';
+import type { WithInputs } from '../repeats/input.js';
 import { type StalledOperations, stalledOperations } from '../repeats/stalled-operations.js';
 import { SandboxNode } from '../sandboxes/sandbox-node.js';
 import type { Micros, NodeId } from '../../core/ports.js';

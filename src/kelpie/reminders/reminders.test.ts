@@ -69,7 +69,7 @@ describe('a reminder', () => {
     expect(result).toEqual([expect.objectContaining({ kind: 'error' }), ok(1), ok(['r0']), ok(null), ok([])]);
   });
 
-  test('that is still being changed does not let a call outlive its operation', async () => {
+  test('that is still being changed does not drop a call that its operation has not awaited', async () => {
     const outcomes: unknown[] = [];
     const leave: LabOperation = (ctx: LabContext) => {
       ctx.call(labActor('b'), 'notes', null).then(
@@ -88,7 +88,7 @@ describe('a reminder', () => {
         }
       },
     });
-    expect(outcomes).toEqual(Array(10).fill('actor-deactivated'));
+    expect(outcomes).toEqual(Array.from({ length: 10 }, () => []));
   });
 
   test('fires after its time and is gone', async () => {

@@ -143,7 +143,7 @@ export class UnfinishedOperations {
   }
 
   async #reopen({ call, journal }: Pick<Unfinished, 'call' | 'journal'>): Promise<void> {
-    // A node of 0.10.0 leaves the record when it deletes the journal, and when it postpones a reminder.
+    // During a rolling upgrade, a node that does not know the record leaves it when it deletes the journal or postpones a reminder.
     if (journal.state === 'absent') return journal.delete();
     if (journal.state === 'ended' && call.reminder !== undefined) return journal.end();
     const nowMicros = this.#runtime.platform.clock.monotonicMicros();

@@ -1,0 +1,52 @@
+/**
+ * A call of an operation gets a new id only if no earlier copy can take effect. `exactly-once` compares the commits under one id, and this
+ * compares those under all ids of a call.
+ */
+import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+
+/** The id of a call ends with `/` and its number. A new id adds `.` and a count. */
+const NEW_ID = /(?<=\/\d+)\.\d+$/;
+
+interface Copy {
+  readonly call: string;
+  readonly request: string;
+}
+
+class OnceChecker implements Checker {
+  comparisons = 0;
+  /** By the called actor and the request, and then by that actor and the commit. */
+  readonly #copies = new Map<string, Copy>();
+  /** The first effect of each call. */
+  readonly #effects = new Map<string, { readonly request: string; readonly index: number }>();
+
+  observe(event: TraceEvent): ViolationDetails | undefined {
+    const body = bodyOf(event);
+    if (body.type === 'call.start') {
+      const { target, request } = body;
+      this.#copies.set(`${target} ${request}`, { call: `${request.replace(NEW_ID, '')} to ${target}`, request });
+    }
+    if (body.type === 'commit.start' && !body.isRead) {
+      const copy = this.#copies.get(`${body.actor} ${body.request}`);
+      if (copy !== undefined) this.#copies.set(`${body.actor} commit ${body.commit}`, copy);
+    }
+    const copy = body.type === 'commit.done' ? this.#copies.get(`${body.actor} commit ${body.commit}`) : undefined;
+    if (copy === undefined) return undefined;
+    this.comparisons++;
+    const first = this.#effects.get(copy.call) ?? { request: copy.request, index: event.index };
+    this.#effects.set(copy.call, first);
+    if (first.request === copy.request) return undefined;
+    const seen = `it takes effect as ${first.request} and as ${copy.request}`;
+    return violationAt(event, `the call ${copy.call} takes effect once`, seen, undefined, [first.index]);
+  }
+}
+
+export const effectsHappenOnce: Invariant<EventBody> = {
+  id: 'effects-happen-once',
+  statement: 'A call from one actor to another takes effect at most once, even if a later run of the caller gives it a new id.',
+  kind: 'always',
+  spec: 'KelpieOperations!EffectOnce',
+  eventTypes: ['call.start', 'commit.start', 'commit.done'],
+  start: () => new OnceChecker(),
+};
