@@ -46,6 +46,7 @@ export const kelpieCluster: Scenario<KelpieParts> = {
     ...(random.fork('probe').chance(1, 2) && { isMeasured: true }),
   }),
   aimsAt: ['service'],
+  ambient: 'adopt',
   operationKinds: PROGRAM_OPERATION_KINDS,
   small: smallClusterWorkload,
   sometimes: {

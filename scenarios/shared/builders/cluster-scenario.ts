@@ -31,6 +31,7 @@ import {
 import { KELPIE_MEANS } from './kelpie-means.js';
 import { auditMemory } from './node-memory.js';
 import { isProgramOperation, type ProgramOperation } from '../programs/operations.js';
+import { replaceOrdinaryInputs } from '../programs/plain-inputs.js';
 import { ownProgram, programActors } from '../programs/program-actors.js';
 import { ProgramClient } from '../programs/program-client.js';
 import { SandboxClient } from '../workloads/sandbox-client.js';
@@ -103,6 +104,7 @@ export const CLUSTER: Omit<Scenario<KelpieParts>, 'id' | 'summary'> = {
     const hasPrograms = programsOf(stage).length > 0;
     const generated = hasPrograms ? programActors(platform, stage.hosts) : [];
     return serveWatched(platform, stage, {
+      ...(hasPrograms && { withInputs: replaceOrdinaryInputs() }),
       actors: [
         ...bankActors,
         alarmType,
