@@ -7,6 +7,7 @@ import { type BenchRow, ONCE } from './bench.js';
 import { start, storms, stormWithTlc } from './commands.js';
 import { explaining } from './explaining.js';
 import { generatedCalls } from './generated-calls.js';
+import { growth } from './growth/growth.js';
 import { guided } from './guided.js';
 import { manyActors } from './many-actors.js';
 import { httpRequests } from './node-programs.js';
@@ -23,6 +24,7 @@ const benches: Readonly<Record<string, () => Promise<BenchRow | readonly BenchRo
   postgres: postgresCosts,
   stores,
   'large-data': largeData,
+  growth,
   start,
   service,
   storms,
@@ -36,6 +38,7 @@ const ONLY_BY_NAME: ReadonlySet<string> = new Set([
   'many-actors',
   'stores',
   'large-data',
+  'growth',
   'service',
   'storms',
   'tlc',

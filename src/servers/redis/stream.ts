@@ -1,4 +1,5 @@
 /** A log of entries with increasing ids, and the groups of consumers that share it. */
+import { countWhile } from './count-while.js';
 import { ReplyError } from './reply.js';
 
 /** Milliseconds since 1970, and a number within the millisecond. */
@@ -68,10 +69,16 @@ export class Stream {
     this.lastId = id;
   }
 
-  /** Entries from `start` to `end`, both included. */
+  /** The first `count` entries from `start` to `end`, both included. */
   range(start: StreamId, end: StreamId, count = Infinity): readonly StreamEntry[] {
-    const found = this.entries.filter(({ id }) => compareIds(id, start) >= 0 && compareIds(id, end) <= 0);
-    return count === Infinity ? found : found.slice(0, count);
+    const first = this.#countBefore(start);
+    return this.entries.slice(first, Math.min(first + count, this.#countUpTo(end)));
+  }
+
+  /** The last `count` entries from `start` to `end`, the newest first. */
+  rangeBackwards(start: StreamId, end: StreamId, count: number): readonly StreamEntry[] {
+    const last = this.#countUpTo(end);
+    return this.entries.slice(Math.max(this.#countBefore(start), last - count), last).reverse();
   }
 
   after(id: StreamId, count = Infinity): readonly StreamEntry[] {
@@ -83,9 +90,9 @@ export class Stream {
   }
 
   delete(id: StreamId): boolean {
-    const index = this.entries.findIndex((entry) => compareIds(entry.id, id) === 0);
-    if (index >= 0) this.entries.splice(index, 1);
-    return index >= 0;
+    const isThere = this.find(id) !== undefined;
+    if (isThere) this.entries.splice(this.#countBefore(id), 1);
+    return isThere;
   }
 
   /** Deletes the oldest entries, until at most `max` are left. Returns how many. */
@@ -95,7 +102,14 @@ export class Stream {
 
   /** Deletes entries before an id. Returns how many. */
   trimBefore(id: StreamId): number {
-    const kept = this.entries.findIndex((entry) => compareIds(entry.id, id) >= 0);
-    return this.entries.splice(0, kept < 0 ? this.entries.length : kept).length;
+    return this.entries.splice(0, this.#countBefore(id)).length;
+  }
+
+  #countBefore(id: StreamId): number {
+    return countWhile(this.entries, (entry) => compareIds(entry.id, id) < 0);
+  }
+
+  #countUpTo(id: StreamId): number {
+    return countWhile(this.entries, (entry) => compareIds(entry.id, id) <= 0);
   }
 }

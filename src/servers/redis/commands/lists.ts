@@ -67,8 +67,14 @@ const endOf = ({ args }: Call): End => {
   return end;
 };
 
+/** What a range needs of a list. The positions of `slice` are not negative, and may lie beyond the end. */
+export interface Sequence<T> {
+  readonly length: number;
+  slice(start: number, end: number): readonly T[];
+}
+
 /** The part of a list between two positions, of which negative ones count from its end. */
-export function between<T>(list: readonly T[], start: number, end: number): readonly T[] {
+export function between<T>(list: Sequence<T>, start: number, end: number): readonly T[] {
   const first = start < 0 ? Math.max(0, list.length + start) : start;
   const last = end < 0 ? list.length + end : end;
   return last < first ? [] : list.slice(first, last + 1);

@@ -6,7 +6,7 @@ import { formatDouble, type Reply, ReplyError } from '../reply.js';
 import { SortedSet } from '../sorted-set.js';
 import { isPacked } from '../hash-order.js';
 import { scanElements } from './keys.js';
-import { between, timeoutOf } from './lists.js';
+import { between, type Sequence, timeoutOf } from './lists.js';
 
 const EMPTY = new SortedSet();
 const setOf = (db: Keyspace, key: string): SortedSet => db.get(key, SORTED_SET) ?? EMPTY;
@@ -44,8 +44,19 @@ function add({ args, db }: Call): Reply {
   return has('CH') ? created + updated : created;
 }
 
-type Within = (member: string, score: number) => boolean;
+type Members = Sequence<string>;
+type Select = (set: SortedSet) => Members;
 type By = 'SCORE' | 'LEX';
+
+/** The members from one rank up to another. Only those that a command then takes are copied. */
+function ranks(set: SortedSet, first = 0, end = set.size): Members {
+  return { length: Math.max(0, end - first), slice: (from, to) => set.slice(first + from, Math.min(first + to, end)) };
+}
+
+function reversed(members: Members): Members {
+  const { length } = members;
+  return { length, slice: (from, to) => members.slice(Math.max(0, length - to), Math.max(0, length - from)).toReversed() };
+}
 
 function scoreBound(text: string): { readonly score: number; readonly isOpen: boolean } {
   const isOpen = text.startsWith('(');
@@ -54,10 +65,14 @@ function scoreBound(text: string): { readonly score: number; readonly isOpen: bo
   return { score, isOpen };
 }
 
-function byScore(min: string, max: string): Within {
-  const [low, high] = [scoreBound(min), scoreBound(max)];
-  return (_member, score) =>
-    (low.isOpen ? score > low.score : score >= low.score) && (high.isOpen ? score < high.score : score <= high.score);
+function byScore(min: string, max: string): Select {
+  const low = scoreBound(min);
+  const high = scoreBound(max);
+  return (set) => {
+    const first = set.countWhile(({ score }) => (low.isOpen ? score <= low.score : score < low.score));
+    const end = set.countWhile(({ score }) => (high.isOpen ? score < high.score : score <= high.score));
+    return ranks(set, first, end);
+  };
 }
 
 /** Compares a member with a bound such as `[a`, `(a`, `-` or `+`. */
@@ -69,14 +84,13 @@ function lexicalBound(text: string, isMin: boolean): (member: string) => boolean
   return (member) => (member === bound ? text.startsWith('[') : member > bound === isMin);
 }
 
-function byLex(min: string, max: string): Within {
+/** Members with different scores are not in the order of their bytes, so this reads all of them. */
+function byLex(min: string, max: string): Select {
   const [low, high] = [lexicalBound(min, true), lexicalBound(max, false)];
-  return (member) => low(member) && high(member);
+  return (set) => set.members.filter((member) => low(member) && high(member));
 }
 
-const within = (by: By, min: string, max: string): Within => (by === 'SCORE' ? byScore(min, max) : byLex(min, max));
-
-const select = (set: SortedSet, isWithin: Within): string[] => set.members.filter((member) => isWithin(member, set.score(member) ?? 0));
+const within = (by: By, min: string, max: string): Select => (by === 'SCORE' ? byScore(min, max) : byLex(min, max));
 
 const scored = (set: SortedSet, members: readonly string[]): Reply => ({
   kind: 'pairs',
@@ -113,14 +127,14 @@ function range({ args, db }: Call, { by: givenBy, isReversed: givenReversed = fa
   let members: readonly string[];
   if (by === undefined) {
     const [first, last] = [start, end].map((text) => integerOf(text));
-    const { members: all } = setOf(db, key);
-    members = between(isReversed ? [...all].reverse() : all, first ?? 0, last ?? 0);
+    const all = ranks(setOf(db, key));
+    members = between(isReversed ? reversed(all) : all, first ?? 0, last ?? 0);
   } else {
-    const isWithin = isReversed ? within(by, end, start) : within(by, start, end);
-    const found = select(setOf(db, key), isWithin);
+    const select = isReversed ? within(by, end, start) : within(by, start, end);
+    const found = select(setOf(db, key));
     const [offset, count] = limit ?? [0, -1];
-    const ordered = isReversed ? found.reverse() : found;
-    members = offset < 0 ? [] : ordered.slice(offset, count < 0 ? undefined : offset + count);
+    const ordered = isReversed ? reversed(found) : found;
+    members = offset < 0 ? [] : ordered.slice(offset, count < 0 ? found.length : offset + count);
   }
   return hasScores ? scored(setOf(db, key), members) : members;
 }
@@ -134,8 +148,8 @@ const count =
   (by: By) =>
   ({ args, db }: Call): Reply => {
     const key = args.next();
-    const isWithin = within(by, args.next(), args.next());
-    return select(setOf(db, key), isWithin).length;
+    const select = within(by, args.next(), args.next());
+    return select(setOf(db, key)).length;
   };
 
 const removeMembers = (db: Keyspace, key: string, members: readonly string[]): number =>
@@ -145,8 +159,9 @@ const removeRange =
   (by: By) =>
   ({ args, db }: Call): Reply => {
     const key = args.next();
-    const isWithin = within(by, args.next(), args.next());
-    return removeMembers(db, key, select(setOf(db, key), isWithin));
+    const select = within(by, args.next(), args.next());
+    const found = select(setOf(db, key));
+    return removeMembers(db, key, found.slice(0, found.length));
   };
 
 const rank =
@@ -161,7 +176,7 @@ const rank =
 /** Takes the members with the lowest or highest scores. */
 function take(db: Keyspace, key: string, end: 'MIN' | 'MAX', amount: number): [string, { double: number }][] {
   const set = setOf(db, key);
-  const ordered = end === 'MIN' ? set.members : [...set.members].reverse();
+  const ordered = end === 'MIN' ? ranks(set) : reversed(ranks(set));
   const taken = ordered.slice(0, amount).map((member): [string, { double: number }] => [member, { double: set.score(member) ?? 0 }]);
   removeMembers(
     db,
@@ -268,7 +283,7 @@ export const sortedSets: Commands = {
   ZREMRANGEBYLEX: command(4, removeRange('LEX')),
   ZREMRANGEBYRANK: command(4, ({ args, db }) => {
     const [key, start, end] = [args.next(), args.integer(), args.integer()];
-    return removeMembers(db, key, between(setOf(db, key).members, start, end));
+    return removeMembers(db, key, between(ranks(setOf(db, key)), start, end));
   }),
   ZPOPMIN: command(-2, pop('MIN')),
   ZPOPMAX: command(-2, pop('MAX')),
@@ -278,7 +293,8 @@ export const sortedSets: Commands = {
   ZINTERSTORE: command(-4, store('zinterstore', true)),
   ZSCAN: command(-3, (call) => {
     const set = setOf(call.db, call.args.next());
-    const isSmall = isPacked('sortedSet', set.size, set.members);
-    return scanElements(call, set.members, isSmall, (member) => [member, formatDouble(set.score(member) ?? 0)]);
+    const { members } = set;
+    const isSmall = isPacked('sortedSet', set.size, members);
+    return scanElements(call, members, isSmall, (member) => [member, formatDouble(set.score(member) ?? 0)]);
   }),
 };

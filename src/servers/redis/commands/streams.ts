@@ -92,9 +92,9 @@ const range =
     const [start, end] = isReversed ? [bound(last, true), bound(first, false)] : [bound(first, true), bound(last, false)];
     const count = args.option('COUNT') === undefined ? Infinity : args.integer();
     args.end();
-    const found = streamOf(db, key).range(start, end);
-    if (count <= 0 && db.has(key)) return NO_ARRAY;
-    return (isReversed ? [...found].reverse() : found).slice(0, count).map(shown);
+    const stream = streamOf(db, key);
+    if (count <= 0) return db.has(key) ? NO_ARRAY : [];
+    return (isReversed ? stream.rangeBackwards(start, end, count) : stream.range(start, end, count)).map(shown);
   };
 
 interface ReadOptions {
@@ -111,7 +111,7 @@ function readOptions({ args }: Call, name: string): ReadOptions {
     if (option === undefined) throw syntaxError();
     if (option === 'STREAMS') break;
     if (option === 'NOACK') isAcknowledged = true;
-    else if (option === 'COUNT') count = args.integer() || Infinity;
+    else if (option === 'COUNT') count = Math.max(0, args.integer()) || Infinity;
     else blockMs = args.count('ERR timeout is not an integer or out of range');
   }
   if (args.left === 0 || args.left % 2 === 1) {
