@@ -50,7 +50,7 @@ export async function serveComposed(given: Platform, stage: Stage<KelpieParts>):
   const version = stage.rollout && (stage.isPrevious === true ? 1 : 2);
   const served = serveWatched(platform, stage, {
     config: settingsOf(given.node, planOf(stage.workload), stage.knobs),
-    withInputs: replaceOrdinaryInputs(),
+    inputScope: replaceOrdinaryInputs(),
     stopMicrosMax: STOP_MICROS_MAX,
     actors: [
       ...bankActors,

@@ -185,7 +185,7 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
         {
           actors: watchedActors(served, [...actors, ...previousActors], watch),
           services: clusterServices(serverIds(stage.workload)),
-          withInputs: replaceOrdinaryInputs(),
+          inputScope: replaceOrdinaryInputs(),
         },
       );
     },

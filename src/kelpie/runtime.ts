@@ -11,7 +11,7 @@ import type { TaskLane } from './primitives/lane.js';
 import type { LeaseJudge } from './ownership/lease-judge.js';
 import type { ReminderClock } from './reminders/reminder-clock.js';
 import type { KnownReads } from './repeats/known-reads.js';
-import type { WithInputs } from './repeats/input.js';
+import type { InputScope } from './repeats/input.js';
 import type { TermStamps } from './ownership/term-stamps.js';
 import type { Capacities } from './settings/capacities.js';
 
@@ -39,7 +39,7 @@ export interface Runtime<Parts = unknown> {
   readonly node: NodeId;
   readonly home?: Home | undefined;
   readonly knownReads: KnownReads;
-  readonly withInputs: WithInputs;
+  readonly inputScope: InputScope;
   /** The namespaces of the actors that this node serves. */
   readonly namespaces: readonly string[];
   /** Number of this registration under the node's name, from 1; 0 until the node is registered. Stored as `life`. */

@@ -94,17 +94,21 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice | undefined>> 
     topic: `interrupt ${String(actor).split(':')[0]} ${String(operation)}`,
     text: `${String(operation)} of ${String(actor)} was interrupted after a possible effect (${String(why)}), and runs again before other calls`,
   }),
-  'operation.finish': ({ actor, operation, outcome }) => ({
-    level: outcome === 'ok' ? 'info' : 'warn',
-    text: `the interrupted ${String(operation)} of ${String(actor)} has ${outcome === 'ok' ? 'succeeded' : `ended with the error ${String(outcome)}`}`,
-  }),
+  'operation.finish': ({ actor, operation, outcome }) =>
+    outcome === 'ok'
+      ? { level: 'info', text: `the interrupted ${String(operation)} of ${String(actor)} has succeeded` }
+      : {
+          level: 'warn',
+          topic: `finish ${String(actor).split(':')[0]} ${String(operation)} ${String(outcome)}`,
+          text: `${String(operation)} of ${String(actor)} has ended with an error (${String(outcome)}), and its effects on others stay`,
+        },
   'operation.stall': ({ actor, operation, code: why, effects }) => ({
     level: 'error',
     text: `${String(operation)} of ${String(actor)} has stalled after ${String(effects)} possible effects (${String(why)}); list the stalled operations, and retry or drop it`,
   }),
   'operation.drop': ({ actor, operation }) => ({
     level: 'info',
-    text: `the stalled ${String(operation)} of ${String(actor)} was dropped, and its effects stay`,
+    text: `${String(operation)} of ${String(actor)} was dropped, and its effects stay`,
   }),
   'invoke.overrun': ({ actor, waitedMicros }) => ({
     level: 'warn',

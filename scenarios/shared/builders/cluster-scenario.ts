@@ -104,7 +104,7 @@ export const CLUSTER: Omit<Scenario<KelpieParts>, 'id' | 'summary'> = {
     const hasPrograms = programsOf(stage).length > 0;
     const generated = hasPrograms ? programActors(platform, stage.hosts) : [];
     return serveWatched(platform, stage, {
-      ...(hasPrograms && { withInputs: replaceOrdinaryInputs() }),
+      ...(hasPrograms && { inputScope: replaceOrdinaryInputs() }),
       actors: [
         ...bankActors,
         alarmType,

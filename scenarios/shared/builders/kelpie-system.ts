@@ -10,7 +10,7 @@ import type { ActorType } from '../../../src/kelpie/actor/actor.js';
 import type { AgentOptions } from '../../../src/kelpie/agents/agent-options.js';
 import { type ClientOptions, KelpieClient } from '../../../src/kelpie/calls/client.js';
 import { type KelpieConfig, kelpieConfig, PLACEMENT_STRATEGIES } from '../../../src/kelpie/settings/config.js';
-import type { WithInputs } from '../../../src/kelpie/repeats/input.js';
+import type { InputScope } from '../../../src/kelpie/repeats/input.js';
 import { KelpieNode } from '../../../src/kelpie/node.js';
 import type { NodeService } from '../../../src/kelpie/node-service.js';
 import type { KelpieParts } from '../../../src/kelpie/parts.js';
@@ -60,7 +60,7 @@ export interface KelpieProgram {
   readonly stopMicrosMax?: Micros;
   /** How many timers its periodic tasks keep. */
   readonly standingTimers?: number;
-  readonly withInputs?: WithInputs;
+  readonly inputScope?: InputScope;
   readonly actors: readonly ActorType[];
   readonly services?: readonly NodeService[];
 }

@@ -51,7 +51,7 @@ export function programScenario({ features = {}, knobs, mainFaults = {}, network
       const version = nodeVersion(stage);
       const meters = version === undefined ? [] : [versionedMeter(platform.clock, version)];
       return {
-        withInputs: replaceOrdinaryInputs(),
+        inputScope: replaceOrdinaryInputs(),
         actors: [...programActors(platform, stage.hosts, version), ...meters],
         services: [new Migrations(), new Reminders(), ownProgram(stage.hosts)],
       };

@@ -4,6 +4,9 @@ import { buggified, mayWait } from '../buggify.js';
 import { keyedOf } from '../calls/keyed-request.js';
 import type { HeldClaim } from '../ownership/claims.js';
 import { nestedCallOf } from '../repeats/nested-call.js';
+import { stallCancelled } from '../repeats/cancelled-due-times.js';
+import { reportStall } from '../repeats/unfinished-operations.js';
+import type { StalledRecord } from '../repeats/unfinished-records.js';
 import type { Runtime } from '../runtime.js';
 import { assertPlan } from '../storage/commit-assertions.js';
 import {
@@ -105,19 +108,30 @@ export class Committer {
     this.#assert(!this.#isCommitting, 'an actor makes one commit at a time');
     this.#isCommitting = true;
     try {
-      return await this.#settle(plan, changes, await this.#send(invocation, plan));
+      const stalled: StalledRecord[] = [];
+      const end = await this.#settle(plan, changes, await this.#send(invocation, plan, stalled));
+      for (const record of end.kind === 'done' ? stalled : []) reportStall(emitter, held.actor.key, record, record);
+      return end;
     } finally {
       this.#isCommitting = false;
     }
   }
 
-  async #send(invocation: Invocation, plan: CommitPlan): Promise<CommitResult> {
+  /** @param stalled gets the due times that stall if the commit is applied. */
+  async #send(invocation: Invocation, plan: CommitPlan, stalled: StalledRecord[]): Promise<CommitResult> {
     const { parts, platform } = this.#runtime;
     await mayWait(platform, 'commit/wait');
     if (buggified(platform, 'commit/conflict')) {
       return { kind: 'conflict', error: new DatabaseError(databaseErrorCode.notCommitted, 'buggified: not sent') };
     }
-    const result = await parts.commit(this.#runtime, invocation.view.transaction, plan);
+    const { transaction } = invocation.view;
+    try {
+      if (plan.reminders.size > 0) stalled.push(...(await stallCancelled(transaction, plan.held.actor, plan.reminders, plan.request)));
+    } catch (error) {
+      if (error instanceof DatabaseError) return { kind: 'conflict', error };
+      throw error;
+    }
+    const result = await parts.commit(this.#runtime, transaction, plan);
     if (result.kind !== 'done' || !buggified(platform, 'commit/doubt')) return result;
     return { kind: 'unknown', error: new DatabaseError(databaseErrorCode.commitUnknownResult, 'buggified: not believed') };
   }

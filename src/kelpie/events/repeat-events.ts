@@ -29,11 +29,11 @@ export type RepeatEvent =
     } & Operation)
   /** The actor begins such a run, or one of an operation that an earlier activation has left. */
   | ({ readonly type: 'operation.resume' } & Operation)
-  /** An interrupted operation has ended. `outcome` is `ok` or the code of its rejection. */
+  /** An interrupted operation has ended, or any has failed after an effect. `outcome` is `ok` or the code of its error. */
   | ({ readonly type: 'operation.finish'; readonly outcome: string } & Operation)
   /** Kelpie no longer retries it. */
   | ({ readonly type: 'operation.stall'; readonly code: string; readonly effects: number } & Operation)
-  /** An operator has dropped a stalled operation. */
+  /** An operator has dropped a stalled or unfinished operation. */
   | ({ readonly type: 'operation.drop' } & Operation)
   /** The actor turns back this waiting call, since its own operation waits for `caller`. */
   | { readonly type: 'call.cycle'; readonly actor: string; readonly request: string; readonly caller: string };
@@ -55,8 +55,8 @@ export const REPEAT_SENTENCES: Sentences<RepeatEvent> = {
   'call.mismatch': mismatchText,
   'operation.interrupt': ({ actor, operation, code }) => `${operation} of ${actor} is interrupted after a possible effect: ${code}`,
   'operation.resume': ({ actor, operation }) => `${actor} continues its unfinished ${operation}`,
-  'operation.finish': ({ actor, operation, outcome }) => `${actor} has finished its interrupted ${operation}: ${outcome}`,
+  'operation.finish': ({ actor, operation, outcome }) => `${actor} has finished its ${operation}: ${outcome}`,
   'operation.stall': ({ actor, operation, code }) => `${operation} of ${actor} stalls, and waits for an operator: ${code}`,
-  'operation.drop': ({ actor, operation }) => `drops the stalled ${operation} of ${actor}`,
+  'operation.drop': ({ actor, operation }) => `drops ${operation} of ${actor}`,
   'call.cycle': ({ actor, caller }) => `${actor} turns back a call of ${caller}, since they wait for each other`,
 };

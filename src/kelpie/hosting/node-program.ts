@@ -38,7 +38,7 @@ export async function nodeProgram(source: string, config: NodeConfig, actors: re
   return {
     config,
     settings: runtimeSettings(source, config),
-    withInputs: replaceOrdinaryInputs(),
+    inputScope: replaceOrdinaryInputs(),
     actors: await actorTypes(source, actors, sandboxes !== undefined),
     openFront: await prepareHttpFront(source, config),
   };

@@ -5,7 +5,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import crypto from 'node:crypto';
 import { syncBuiltinESMExports } from 'node:module';
-import type { Input, WithInputs } from '../repeats/input.js';
+import type { Input, InputScope } from '../repeats/input.js';
 import type { Json } from '../values/json.js';
 
 type Source = (this: unknown, ...given: unknown[]) => Json;
@@ -41,11 +41,11 @@ const DATES: ProxyHandler<DateConstructor> = {
 };
 
 /** Call it before the code of actors is loaded, which may keep references to these functions. Replaces only what it has not replaced yet. */
-export function replaceOrdinaryInputs(): WithInputs {
+export function replaceOrdinaryInputs(): InputScope {
   replace(Date, 'now', recording('Date.now'));
   Reflect.set(Date.prototype, 'constructor', replace(globalThis, 'Date', DATES));
   replace(Math, 'random', recording('Math.random'));
   replace(globalThis.crypto, 'randomUUID', recording('randomUUID'));
   if (crypto.randomUUID !== replace(crypto, 'randomUUID', recording('randomUUID'))) syncBuiltinESMExports();
-  return (input, code) => current.run(input, code);
+  return current;
 }

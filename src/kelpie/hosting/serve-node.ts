@@ -10,7 +10,7 @@ import { LocalCaller } from '../calls/local-caller.js';
 import { KelpieNode } from '../node.js';
 import type { NodeAccess } from '../node-service.js';
 import { correctParts } from '../parts.js';
-import type { WithInputs } from '../repeats/input.js';
+import type { InputScope } from '../repeats/input.js';
 import { type StalledOperations, stalledOperations } from '../repeats/stalled-operations.js';
 import { SandboxNode } from '../sandboxes/sandbox-node.js';
 import type { Micros, NodeId } from '../../core/ports.js';
@@ -40,7 +40,7 @@ export interface NodeProgram {
   readonly config: NodeConfig;
   readonly settings: RuntimeSettings;
   readonly actors: readonly ActorType[];
-  readonly withInputs: WithInputs;
+  readonly inputScope: InputScope;
   /** Undefined for a node without an HTTP front. */
   readonly openFront: OpenHttpFront | undefined;
 }
@@ -68,7 +68,7 @@ function otherStore(peer: NodeId, { database }: NodeConfig): NodeEnd {
 /** Starts a node. Resolves when it serves and its first attempt to join the cluster has ended, or when it has been asked to stop before. */
 export async function serveNode(
   platform: RealPlatform,
-  { config, settings, actors: own, openFront, withInputs }: NodeProgram,
+  { config, settings, actors: own, openFront, inputScope }: NodeProgram,
 ): Promise<ServedNode> {
   const { log } = platform.tracer;
   const home = await homeIn(config.dataDirectory);
@@ -103,7 +103,7 @@ export async function serveNode(
     stopMicrosMax,
     waitingBytesMax,
     actorBytesMax,
-    withInputs,
+    inputScope,
   });
   const counters = logCounters(platform);
   try {

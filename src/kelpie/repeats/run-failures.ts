@@ -45,7 +45,8 @@ export function fateOf(failure: RunFailure, { afterThrow }: Task, journal: Store
   if (hasDiverged) return 'stalls';
   if (thrown?.isUnsure === true) return remains === 'final' ? 'stalls' : 'continues';
   if (error.retriable) return remains === 'final' ? 'ends' : 'continues';
+  // The code has not chosen this end: for example, it has returned, and its state cannot be stored.
+  if (thrown === undefined) return 'stalls';
   // The caller of an interrupted operation may be gone, so only a rejection is an end that needs no attention.
-  const isRejection = thrown !== undefined && error.code !== 'actor-error';
-  return wasInterrupted && !isRejection ? 'stalls' : 'ends';
+  return wasInterrupted && error.code === 'actor-error' ? 'stalls' : 'ends';
 }

@@ -15,7 +15,7 @@ export interface StalledOperations {
   list(after?: StalledName): Promise<readonly StalledOperation[]>;
   /** Runs it again, from its journal. It is listed again if it stalls again. Errors: `not-found`, and those of a call. */
   retry(operation: StalledName): Promise<void>;
-  /** Removes it from the list. Its effects stay. Errors: `not-found`, and those of a call. */
+  /** Removes it from the list, or ends an operation that is still being retried. Its effects stay. Errors: `not-found`, and those of a call. */
   drop(operation: StalledName): Promise<void>;
 }
 

@@ -22,7 +22,7 @@ import {
 } from './journal-entries.js';
 import { Records } from './records.js';
 import { dueTimeOf, repeatKeys } from './repeat-keys.js';
-import { recordOf, type Stall, unfinishedKeys, type UnfinishedRecord } from './unfinished-records.js';
+import { recordOf, type Stall, type StalledRecord, unfinishedKeys, type UnfinishedRecord } from './unfinished-records.js';
 
 /**
  * `open`: the operation is unfinished. `stalled`: it waits for an operator. `ended`: it has thrown, and the journal is kept for repeats of its
@@ -38,6 +38,8 @@ export interface JournalHeader {
   readonly stamp?: Micros | undefined;
   /** `ended` when absent. */
   readonly state?: JournalState;
+  /** Of a reminder that has thrown after an effect: see `cancelled-due-times.ts`. */
+  readonly ifCancelled?: StalledRecord | undefined;
 }
 
 const HEADER = { entries: 'number', keptMicros: 'number' } as const;
@@ -60,7 +62,7 @@ export type JournalRuntime = Runtime<{
 
 export class StoredJournal {
   /** What the record of the operation has besides its call. */
-  details: Pick<UnfinishedRecord, 'firing' | 'isDetached'> = {};
+  details: Pick<UnfinishedRecord, 'firing' | 'isDetached' | 'isCancelled' | 'restarts'> = {};
   readonly #runtime: JournalRuntime;
   readonly #held: HeldClaim;
   readonly #call: Call | null;
@@ -191,8 +193,15 @@ export class StoredJournal {
     return this.#enter('open');
   }
 
-  /** A journal that binds no repeat is deleted. */
-  end(): Promise<void> {
+  /** Like `open`, and stores the details even if it is open already. */
+  saveDetails(): Promise<void> {
+    this.#storedState = undefined;
+    return this.open();
+  }
+
+  /** A journal that binds no repeat is deleted. `error` is what the code has thrown. */
+  end(error?: KelpieError): Promise<void> {
+    this.#stall = error !== undefined && this.isOfDelivery && this.hasEffect ? this.#stallAfter(error) : undefined;
     return this.#enter(this.#entries.some((entry) => binds(entry) || entry.undone !== undefined) ? 'ended' : 'absent');
   }
 
@@ -201,9 +210,17 @@ export class StoredJournal {
     return this.#enter('absent');
   }
 
-  async stall({ code, message }: KelpieError): Promise<Stall> {
+  async stall(error: KelpieError): Promise<Stall> {
+    const stall = this.#stallAfter(error);
+    this.#stall = stall;
+    this.#storedState = undefined;
+    await this.#enter('stalled');
+    return stall;
+  }
+
+  #stallAfter({ code, message }: KelpieError): Stall {
     const effects = this.#entries.filter(hasEffect);
-    const stall = {
+    return {
       error: { code, message: message.slice(0, LISTED_ERROR_LENGTH_MAX) },
       effects: effects
         .slice(0, LISTED_EFFECTS_MAX)
@@ -211,10 +228,6 @@ export class StoredJournal {
       effectCount: effects.length,
       stalledMicros: this.#runtime.platform.clock.wallMicros(),
     };
-    this.#stall = stall;
-    this.#storedState = undefined;
-    await this.#enter('stalled');
-    return stall;
   }
 
   /** The end of the operation could not be stored, so it is still unfinished. */
@@ -253,7 +266,7 @@ export class StoredJournal {
     const page = numbers.slice(0, ENTRIES_PER_TRANSACTION).map((number) => [number, this.#entries[number] as JournalEntry] as const);
     // The header counts no entry that may not be stored yet.
     const firstUnwritten = numbers[ENTRIES_PER_TRANSACTION] ?? this.#entries.length;
-    const header = this.#header(Math.max(firstUnwritten, this.#storedCount), state);
+    const header = this.#header(call, Math.max(firstUnwritten, this.#storedCount), state);
     this.#storedState = undefined;
     await inTransaction(this.#runtime, journalName(call), async (transaction) => {
       if ((await parts.fence(transaction, this.#held)) !== undefined) {
@@ -272,10 +285,11 @@ export class StoredJournal {
     for (const [number, entry] of page) if (this.#entries[number] === entry) this.#unsaved.delete(number);
   }
 
-  #header(entries: number, state: JournalState): JournalHeader {
+  #header(call: Call, entries: number, state: JournalState): JournalHeader {
     const { config, clusterClock } = this.#runtime;
     const keptMicros = state === 'ended' ? KEPT_FACTOR * config.outcomeKeptMicros : Number.MAX_SAFE_INTEGER;
-    return { entries, keptMicros, stamp: clusterClock.stamp(), state };
+    const ifCancelled = state === 'ended' && this.#stall !== undefined ? { ...recordOf(call), ...this.details, ...this.#stall } : undefined;
+    return { entries, keptMicros, stamp: clusterClock.stamp(), state, ifCancelled };
   }
 
   #writeState(transaction: Transaction, call: Call, state: JournalState): void {

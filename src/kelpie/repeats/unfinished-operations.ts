@@ -4,16 +4,17 @@
  */
 import type { Micros } from '../../core/ports.js';
 import type { Call } from '../calls/call.js';
+import type { Emitter } from '../emitter.js';
 import type { HeldClaim } from '../ownership/claims.js';
 import { growingPauseMicros } from '../primitives/retry.js';
-import { UNFINISHED_PAUSE_MICROS_MAX, UNFINISHED_PAUSE_MICROS_MIN } from '../settings/limits.js';
+import { UNFINISHED_PAUSE_MICROS_MAX, UNFINISHED_PAUSE_MICROS_MIN, UNFINISHED_RESTARTS_MAX } from '../settings/limits.js';
 import { inTransaction } from '../storage/store.js';
 import { isOfCycle, KelpieError } from '../values/errors.js';
 import type { RequestId } from '../values/ids.js';
 import { readArgument } from './journal-entries.js';
 import { repeatKeys } from './repeat-keys.js';
 import { journalName, type JournalRuntime, StoredJournal } from './stored-journal.js';
-import { continuingCall, decodeUnfinished, unfinishedKeys, type UnfinishedRecord } from './unfinished-records.js';
+import { continuingCall, decodeUnfinished, type Stall, unfinishedKeys, type UnfinishedRecord } from './unfinished-records.js';
 
 /** What becomes of an operation after a failed run. */
 export type Fate = 'continues' | 'stalls' | 'ends';
@@ -28,6 +29,8 @@ export interface Unfinished {
   readonly nextMicros: Micros;
   /** After a cycle of calls: the actors whose calls go first. */
   readonly yieldsTo: readonly string[];
+  /** Why its last run has failed. */
+  readonly error?: KelpieError;
 }
 
 const PAUSE = { min: UNFINISHED_PAUSE_MICROS_MIN, max: UNFINISHED_PAUSE_MICROS_MAX } as const;
@@ -36,6 +39,8 @@ export class UnfinishedOperations {
   readonly #runtime: JournalRuntime;
   readonly #held: HeldClaim;
   readonly #operations = new Map<RequestId, Unfinished>();
+  /** Those that a lost owner has left, until they run. */
+  readonly #afterLoss = new Set<RequestId>();
 
   constructor(runtime: JournalRuntime, held: HeldClaim) {
     this.#runtime = runtime;
@@ -69,7 +74,10 @@ export class UnfinishedOperations {
 
   /** Takes over what earlier activations have left. Errors: `corrupted`, `store-unavailable`, `lease-lost`. */
   async adopt(records: readonly UnfinishedRecord[]): Promise<void> {
-    for (const record of records) await this.#reopen(await this.#load(record));
+    for (const record of records) {
+      await this.#reopen(await this.#load(record));
+      if (this.#held.trials !== 'none') this.#afterLoss.add(record.request);
+    }
   }
 
   /** Runs a stalled operation again. Errors: `not-found`, and those of `adopt`. */
@@ -77,11 +85,34 @@ export class UnfinishedOperations {
     await this.#reopen(await this.#loadStalled(request));
   }
 
-  /** Ends a stalled operation as it is. Errors: `not-found`, and those of `adopt`. */
+  /** Ends a stalled or unfinished operation as it is. Errors: `not-found`, and those of `adopt`. */
   async drop(request: RequestId): Promise<void> {
-    const { call, journal } = await this.#loadStalled(request);
-    await journal.end();
+    const { call, journal } = this.#operations.get(request) ?? (await this.#loadStalled(request));
+    await journal.end().catch((error: unknown) => {
+      journal.reopen();
+      throw error;
+    });
+    this.#operations.delete(request);
     this.#runtime.emitter.emit({ type: 'operation.drop', ...this.#about(call) });
+  }
+
+  /**
+   * Counts the first run after the loss of a node, since the operation may be what takes its nodes down. Returns an error if it must stall.
+   * Errors: `store-unavailable`, `lease-lost`.
+   */
+  async countRestart(request: RequestId): Promise<KelpieError | undefined> {
+    const journal = this.#operations.get(request)?.journal;
+    if (journal === undefined || !this.#afterLoss.delete(request)) return undefined;
+    const calls = journal.boundCalls;
+    const { restarts } = journal.details;
+    const count = restarts?.calls === calls ? restarts.count + 1 : 1;
+    if (count > UNFINISHED_RESTARTS_MAX) {
+      const message = `${count} nodes in a row were lost at the same step of request ${request}; check whether its code crashes or blocks them`;
+      return new KelpieError('actor-error', message, { unsure: true });
+    }
+    journal.details = { ...journal.details, restarts: { count, calls } };
+    await journal.saveDetails();
+    return undefined;
   }
 
   /** The operation has committed, or a stored outcome has shown that it had. Never rejects. */
@@ -100,23 +131,22 @@ export class UnfinishedOperations {
     const failingMicros = earlier === undefined || earlier.failures === 0 ? 0 : platform.clock.monotonicMicros() - earlier.sinceMicros;
     const fate = wanted === 'continues' && failingMicros >= config.finishMicros ? 'stalls' : wanted;
     const unstored =
-      fate === 'continues' ? undefined : await failureOf(fate === 'ends' ? journal.end() : this.#stall(call, journal, error));
+      fate === 'continues' ? undefined : await failureOf(fate === 'ends' ? journal.end(error) : this.#stall(call, journal, error));
     if (fate === 'continues' || unstored !== undefined) {
       this.#continueLater(call, journal, error);
       return 'continues';
     }
     this.#operations.delete(call.request);
-    if (earlier !== undefined && fate === 'ends')
+    // Its caller may be gone without a deadline having passed. A reminder has an event of its own.
+    const leavesEffects = journal.hasEffect && call.reminder === undefined;
+    if (fate === 'ends' && (earlier !== undefined || leavesEffects))
       emitter.emit({ type: 'operation.finish', ...this.#about(call), outcome: error.code }, error.message);
     return fate;
   }
 
   async #stall(call: Call, journal: StoredJournal, error: KelpieError): Promise<void> {
-    const { emitter } = this.#runtime;
-    if (call.reminder !== undefined) journal.details = { ...journal.details, isDetached: true };
-    const { effectCount } = await journal.stall(error);
-    emitter.count('operations.stalled');
-    emitter.emit({ type: 'operation.stall', ...this.#about(call), code: error.code, effects: effectCount }, error.message);
+    journal.details = { ...journal.details, restarts: undefined, ...(call.reminder !== undefined && { isDetached: true }) };
+    reportStall(this.#runtime.emitter, this.#held.actor.key, call, await journal.stall(error));
   }
 
   #continueLater(call: Call, journal: StoredJournal, error: KelpieError): void {
@@ -135,6 +165,7 @@ export class UnfinishedOperations {
       sinceMicros: earlier === undefined || failures === 0 ? nowMicros : earlier.sinceMicros,
       nextMicros: nowMicros + pauseMicros,
       yieldsTo: isOfCycle(error) ? (error.chain ?? []) : [],
+      error,
     });
     emitter.emit(
       { type: 'operation.interrupt', ...this.#about(call), code: error.code, pauseMicros, ...(mayHaveEnded && { mayHaveEnded }) },
@@ -165,7 +196,8 @@ export class UnfinishedOperations {
       const bare = continuingCall(actor, record, null, 0);
       const call = { ...bare, payload: await readArgument(transaction, repeatKeys.journal(bare).begin, journalName(bare)) };
       const journal = new StoredJournal(this.#runtime, this.#held, call);
-      journal.details = { firing: record.firing, isDetached: record.isDetached };
+      const { firing, isDetached, isCancelled, restarts } = record;
+      journal.details = { firing, isDetached, isCancelled, restarts };
       await journal.load(transaction);
       return { call, journal };
     });
@@ -175,6 +207,17 @@ export class UnfinishedOperations {
   #about({ request, operation }: Call): { readonly actor: string; readonly request: string; readonly operation: string } {
     return { actor: this.#held.actor.key, request, operation };
   }
+}
+
+export function reportStall(
+  emitter: Emitter,
+  actor: string,
+  call: Pick<Call, 'request' | 'operation'>,
+  { error, effectCount }: Stall,
+): void {
+  const { request, operation } = call;
+  emitter.count('operations.stalled');
+  emitter.emit({ type: 'operation.stall', actor, request, operation, code: error.code, effects: effectCount }, error.message);
 }
 
 const failureOf = (work: Promise<void>): Promise<KelpieError | undefined> =>

@@ -24,6 +24,10 @@ export interface UnfinishedRecord
   readonly firing?: Firing | undefined;
   /** The reminder no longer has this due time, since it has stalled. */
   readonly isDetached?: true | undefined;
+  /** Another operation has cancelled or replaced the reminder, so its actor no longer lists it. */
+  readonly isCancelled?: true | undefined;
+  /** How many runs have begun after the loss of a node, since the journal has had this many calls. */
+  readonly restarts?: { readonly count: number; readonly calls: number } | undefined;
 }
 
 /** A call or a record of a stalled operation. */

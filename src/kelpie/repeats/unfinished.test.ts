@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { describe, expect, test } from 'vitest';
 import { transact } from '../../core/ports.js';
 import { SECOND } from '../../core/time.js';
@@ -36,6 +37,7 @@ async function bank({ operations, script, ...options }) {
       };
       return script({
         ...stage,
+        access: () => access,
         balances: async (...ids) => (await Promise.all(ids.map((id) => stage.call(id, 'get')))).map(({ result }) => result),
         stalled: { list: onNode('list'), retry: onNode('retry'), drop: onNode('drop') },
         left: async () => (await Promise.all(prefixes.map((prefix) => keysOf(span(utf8(prefix)))))).flat().length,
@@ -198,8 +200,150 @@ describe('an interrupted operation', () => {
   });
 });
 
+describe('the inputs of a repeat', () => {
+  async function stamped(stamp, options = {}) {
+    let runs = 0;
+    const transfer = async (ctx) => {
+      runs += 1;
+      await stamp(ctx, runs, (at) => ctx.call(labActor('ann'), 'stamp', at));
+      if (runs === 1) await hang();
+      await pay(ctx, 'ben', 30);
+    };
+    const { result } = await bank({
+      operations: { transfer, stamp: (ctx) => (ctx.state.n -= 30) },
+      script: ({ crashDuring, sleep, balances }) =>
+        crashDuring('teller', 'transfer')
+          .then(() => sleep(20 * SECOND))
+          .then(() => balances('ann', 'ben')),
+      ...options,
+    });
+    return result;
+  }
+
+  test('are the same although it reads the clock once more', async () => {
+    const stamp = (ctx, runs, send) => send(runs === 1 ? ctx.wallMicros() : ctx.wallMicros() && ctx.wallMicros());
+    expect(await stamped(stamp)).toEqual([-30, 30]);
+  });
+
+  test('are the same for code that runs beside a record', async () => {
+    const stamp = async (ctx, _, send) => {
+      let begin;
+      let end;
+      const begun = new Promise((resolve) => (begin = resolve));
+      const mail = ctx.record('mail', () => new Promise((resolve) => begin((end = resolve))));
+      await Promise.race([begun, mail]);
+      await send(ctx.wallMicros());
+      end?.(null);
+      await mail;
+    };
+    expect(await stamped(stamp, { inputScope: new AsyncLocalStorage() })).toEqual([-30, 30]);
+  });
+});
+
+test('a record that is slower than any run is stored when it first returns', async () => {
+  let sleep;
+  const work = async (ctx) => (ctx.state.n = await ctx.record('slow', () => sleep(4 * SECOND).then(() => 7)));
+  const { result, eventLog } = await bank({
+    config: { invocationMicros: 2 * SECOND, drainMicros: SECOND },
+    operations: { work },
+    async script(stage) {
+      sleep = (micros) => stage.access().runtime.platform.clock.sleep(micros);
+      await stage.call('teller', 'work', null, { deadlineMicros: SECOND });
+      await stage.sleep(30 * SECOND);
+      return stage.balances('teller');
+    },
+  });
+  expect([result, eventsOf(eventLog, 'record.start').length]).toEqual([[7], 2]);
+});
+
+test('an error after an effect is reported even in the first run', async () => {
+  const { eventLog } = await bank({
+    operations: { work: (ctx, amount) => Promise.resolve(amount && pay(ctx, 'ann', amount)).then(() => Promise.reject(rejection('no'))) },
+    script: ({ call }) => call('teller', 'work', 0).then(() => call('teller', 'work', 30)),
+  });
+  expect(eventsOf(eventLog, 'operation.finish').map(({ body }) => body.outcome)).toEqual(['invalid-argument']);
+});
+
 describe('an operation that can only fail again', () => {
   const WITHDRAWAL = { actor: 'lab:ann', operation: 'pay', isCertain: false };
+
+  test('stalls in its first run if it returns what cannot be stored', async () => {
+    const { result } = await bank({
+      operations: { work: (ctx) => pay(ctx, 'ann', -30).then(() => 1n) },
+      script: ({ call, stalled }) => call('teller', 'work').then(() => stalled.list()),
+    });
+    expect(result).toMatchObject([{ operation: 'work', error: { code: 'invalid-argument' }, effectCount: 1 }]);
+  });
+
+  test.each([
+    [false, 5, 1],
+    [true, 8, 0],
+  ])('whose node is lost in each run, with progress %s, runs %d times', async (progresses, expected, stalls) => {
+    let runs = 0;
+    const work = async (ctx) => {
+      runs += 1;
+      for (let step = 0; step < (progresses ? runs : 1); step++) await pay(ctx, 'ann', -1);
+      await hang();
+    };
+    const { result } = await bank({
+      config: { invocationMicros: 60 * SECOND },
+      operations: { work },
+      async script({ crashDuring, world, sleep, stalled }) {
+        await crashDuring('teller', 'work');
+        for (let crash = 1; crash < 7; crash++) {
+          await sleep(20 * SECOND);
+          world.kill('n1');
+          world.restart('n1');
+        }
+        await sleep(20 * SECOND);
+        return [runs, (await stalled.list()).length];
+      },
+    });
+    expect(result).toEqual([expected, stalls]);
+  });
+
+  test('is named by the calls that it blocks, and can be dropped before it stalls', async () => {
+    const { result } = await bank({
+      operations: { work: (ctx) => ctx.record('charge', () => Promise.reject(new Error('down'))) },
+      async script({ call, stalled }) {
+        await call('teller', 'work', null, KEY);
+        const blocked = await call('teller', 'add', null, { requestId: 'next', deadlineMicros: 2 * SECOND });
+        await stalled.drop({ actor: 'lab:teller', request: 'key' });
+        return [blocked.error.message, outcomeOf(await call('teller', 'add', null, { deadlineMicros: SECOND }))];
+      },
+    });
+    expect(result).toEqual([expect.stringMatching(/behind the unfinished work with request key: .*down/), 'ok']);
+  });
+
+  test.each([
+    ['cancelled', (ctx) => ctx.reminders.cancel('rent'), []],
+    ['replaced', (ctx) => ctx.reminders.set('rent', { afterMicros: 3_600 * SECOND }), [null]],
+  ])('stalls if it is a reminder that is %s after it has thrown half way', async (_, change, errors) => {
+    let isOpen = false;
+    const { result, counts } = await bank({
+      config: { outcomeKeptMicros: SECOND },
+      operations: {
+        change,
+        start: (ctx) => ctx.reminders.set('rent', { afterMicros: 0, payload: 30 }),
+        list: (ctx) => ctx.reminders.list(),
+        deposit: (ctx, amount) => (isOpen ? (ctx.state.n += amount) : Promise.reject(rejection('closed'))),
+      },
+      hooks: { onReminder: (ctx, { payload }) => pay(ctx, 'ann', -payload).then(() => ctx.call(labActor('ben'), 'deposit', payload)) },
+      async script({ call, sleep, stalled, balances, left }) {
+        await call('plan', 'start');
+        await sleep(3 * SECOND);
+        await call('plan', 'change');
+        await sleep(30 * SECOND);
+        const own = (await call('plan', 'list')).result.map(({ error }) => error);
+        const listed = await stalled.list();
+        isOpen = true;
+        await stalled.retry(listed[0]);
+        await sleep(30 * SECOND);
+        return [own, listed.map(({ effectCount }) => effectCount), await balances('ann', 'ben'), await left()];
+      },
+    });
+    expect([result, counts['operations.stalled']]).toEqual([[errors, [1], [-30, 30], 0], 1]);
+  });
 
   test.each([
     ['has another argument', (ctx) => pay(ctx, 'ann', -31), 'idempotency-mismatch'],

@@ -67,7 +67,14 @@ export class Waker {
     const answer = await dispatcher.order(actor, 'wake', null);
     this.#open -= 1;
     // The first ones fail until the lease of a dead owner has ended.
-    if (!answer.ok && seen.wakes > 0) emitter.workFailed('wake', answer.error, actor.key);
+    if (!answer.ok && seen.wakes > 0) {
+      const { code, message } = answer.error;
+      emitter.workFailed(
+        'wake',
+        { code, message: `${actor.key} has a half-done operation, and cannot continue it: ${message}` },
+        actor.key,
+      );
+    }
     seen.nextMicros = platform.clock.monotonicMicros() + growingPauseMicros(seen.wakes++, PAUSE, platform.random);
   }
 }

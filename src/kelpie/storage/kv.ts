@@ -75,7 +75,7 @@ export class StoreView {
   async read<T>(read: (transaction: Transaction, readValue: ReadValue) => Promise<T>): Promise<T> {
     this.#openReads += 1;
     try {
-      return await this.#runtime.withInputs(undefined, () => read(this.transaction, this.#runtime.parts.readValue));
+      return await this.#runtime.inputScope.run(undefined, () => read(this.transaction, this.#runtime.parts.readValue));
     } catch (error) {
       this.failure ??= error;
       throw readError(error);
