@@ -1,7 +1,7 @@
 /** Whether an operation whose run has failed has reached its end, runs again, or can only fail again. */
 import type { Invocation } from '../actor/invocation.js';
 import type { Execution, Task } from '../actor/task.js';
-import type { KelpieError } from '../values/errors.js';
+import { isOfCycle, type KelpieError } from '../values/errors.js';
 import type { RunCalls } from './run-calls.js';
 import type { StoredJournal } from './stored-journal.js';
 import type { Fate } from './unfinished-operations.js';
@@ -40,7 +40,8 @@ export function fateOf(failure: RunFailure, { afterThrow }: Task, journal: Store
     return isOpen || fate === 'stalls' ? fate : undefined;
   }
   if (!isOpen) return undefined;
-  if (!journal.hasEffect) return 'ends';
+  // In a cycle of calls, only an unfinished operation lets the blocked call go first.
+  if (!journal.hasEffect) return isTransient && isOfCycle(error) ? 'continues' : 'ends';
   if (isTransient) return 'continues';
   if (hasDiverged) return 'stalls';
   if (thrown?.isUnsure === true) return remains === 'final' ? 'stalls' : 'continues';

@@ -38,6 +38,7 @@ export interface JournalHeader {
   readonly stamp?: Micros | undefined;
   /** `ended` when absent. */
   readonly state?: JournalState;
+  readonly isDropped?: true;
   /** Of a reminder that has thrown after an effect: see `cancelled-due-times.ts`. */
   readonly ifCancelled?: StalledRecord | undefined;
 }
@@ -63,6 +64,8 @@ export type JournalRuntime = Runtime<{
 export class StoredJournal {
   /** What the record of the operation has besides its call. */
   details: Pick<UnfinishedRecord, 'firing' | 'isDetached' | 'isCancelled' | 'restarts'> = {};
+  /** An operator has ended the operation, and may have undone its effects by hand. So a repeat of its request must not continue it. */
+  isDropped = false;
   readonly #runtime: JournalRuntime;
   readonly #held: HeldClaim;
   readonly #call: Call | null;
@@ -175,7 +178,7 @@ export class StoredJournal {
     const bytes = await transaction.get(begin);
     if (bytes === undefined) return;
     const name = journalName(this.#call);
-    const { entries: count, state = 'ended' } = decodeHeader(bytes, name);
+    const { entries: count, state = 'ended', isDropped = false } = decodeHeader(bytes, name);
     const entries = upgradedJournal(await readEntries(transaction, begin, count, name));
     this.#assert(entries.length === count, 'a stored journal has all its entries');
     this.#entries = entries.map((entry, number) => (this.#fits(number, entry) ? entry : shortened(entry)));
@@ -186,9 +189,10 @@ export class StoredJournal {
     this.#state = state;
     this.#storedState = undefined;
     this.#storedCount = count;
+    this.isDropped = isDropped;
   }
 
-  /** Saves the entries, and marks the operation as unfinished. This and the next three methods fail like `save`. */
+  /** Saves the entries, and marks the operation as unfinished. This and the methods that end it fail like `save`. */
   open(): Promise<void> {
     return this.#enter('open');
   }
@@ -203,6 +207,11 @@ export class StoredJournal {
   end(error?: KelpieError): Promise<void> {
     this.#stall = error !== undefined && this.isOfDelivery && this.hasEffect ? this.#stallAfter(error) : undefined;
     return this.#enter(this.#entries.some((entry) => binds(entry) || entry.undone !== undefined) ? 'ended' : 'absent');
+  }
+
+  drop(): Promise<void> {
+    this.isDropped = !this.isOfDelivery;
+    return this.end();
   }
 
   delete(): Promise<void> {
@@ -232,6 +241,7 @@ export class StoredJournal {
 
   /** The end of the operation could not be stored, so it is still unfinished. */
   reopen(): void {
+    this.isDropped = false;
     this.#state = 'open';
   }
 
@@ -289,7 +299,7 @@ export class StoredJournal {
     const { config, clusterClock } = this.#runtime;
     const keptMicros = state === 'ended' ? KEPT_FACTOR * config.outcomeKeptMicros : Number.MAX_SAFE_INTEGER;
     const ifCancelled = state === 'ended' && this.#stall !== undefined ? { ...recordOf(call), ...this.details, ...this.#stall } : undefined;
-    return { entries, keptMicros, stamp: clusterClock.stamp(), state, ifCancelled };
+    return { entries, keptMicros, stamp: clusterClock.stamp(), state, ifCancelled, ...(this.isDropped && { isDropped: true }) };
   }
 
   #writeState(transaction: Transaction, call: Call, state: JournalState): void {

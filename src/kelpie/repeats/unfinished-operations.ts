@@ -22,8 +22,9 @@ export type Fate = 'continues' | 'stalls' | 'ends';
 export interface Unfinished {
   readonly call: Call;
   readonly journal: StoredJournal;
-  /** Failed runs in this activation, and the time of the first. */
+  /** Failed runs in this activation that have got no further than `calls`, and the time of the first. */
   readonly failures: number;
+  readonly calls?: number;
   readonly sinceMicros: Micros;
   /** When its next run begins. */
   readonly nextMicros: Micros;
@@ -88,7 +89,7 @@ export class UnfinishedOperations {
   /** Ends a stalled or unfinished operation as it is. Errors: `not-found`, and those of `adopt`. */
   async drop(request: RequestId): Promise<void> {
     const { call, journal } = this.#operations.get(request) ?? (await this.#loadStalled(request));
-    await journal.end().catch((error: unknown) => {
+    await journal.drop().catch((error: unknown) => {
       journal.reopen();
       throw error;
     });
@@ -128,7 +129,8 @@ export class UnfinishedOperations {
   async failed(call: Call, journal: StoredJournal, error: KelpieError, wanted: Fate): Promise<Fate> {
     const { config, platform, emitter } = this.#runtime;
     const earlier = this.#operations.get(call.request);
-    const failingMicros = earlier === undefined || earlier.failures === 0 ? 0 : platform.clock.monotonicMicros() - earlier.sinceMicros;
+    const failingMicros =
+      earlier === undefined || hasProgressed(earlier, journal) ? 0 : platform.clock.monotonicMicros() - earlier.sinceMicros;
     const fate = wanted === 'continues' && failingMicros >= config.finishMicros ? 'stalls' : wanted;
     const unstored =
       fate === 'continues' ? undefined : await failureOf(fate === 'ends' ? journal.end(error) : this.#stall(call, journal, error));
@@ -155,13 +157,14 @@ export class UnfinishedOperations {
     const mayHaveEnded = journal.state !== 'open';
     journal.reopen();
     const earlier = this.#operations.get(call.request);
-    const failures = earlier?.failures ?? 0;
+    const failures = earlier === undefined || hasProgressed(earlier, journal) ? 0 : earlier.failures;
     const isCallerGone = earlier === undefined && error.code === 'timeout';
     const pauseMicros = isCallerGone ? 0 : growingPauseMicros(failures, PAUSE, platform.random);
     this.#operations.set(call.request, {
       call,
       journal,
       failures: failures + 1,
+      calls: Math.max(earlier?.calls ?? 0, journal.boundCalls),
       sinceMicros: earlier === undefined || failures === 0 ? nowMicros : earlier.sinceMicros,
       nextMicros: nowMicros + pauseMicros,
       yieldsTo: isOfCycle(error) ? (error.chain ?? []) : [],
@@ -208,6 +211,8 @@ export class UnfinishedOperations {
     return { actor: this.#held.actor.key, request, operation };
   }
 }
+
+const hasProgressed = ({ calls = -1 }: Unfinished, journal: StoredJournal): boolean => journal.boundCalls > calls;
 
 export function reportStall(
   emitter: Emitter,

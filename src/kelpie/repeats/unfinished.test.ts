@@ -264,7 +264,7 @@ test('an error after an effect is reported even in the first run', async () => {
   expect(eventsOf(eventLog, 'operation.finish').map(({ body }) => body.outcome)).toEqual(['invalid-argument']);
 });
 
-describe('an operation that can only fail again', () => {
+describe('an operation that can only fail again', { tags: 'slow' }, () => {
   const WITHDRAWAL = { actor: 'lab:ann', operation: 'pay', isCertain: false };
 
   test('stalls in its first run if it returns what cannot be stored', async () => {
@@ -386,6 +386,7 @@ describe('an operation that can only fail again', () => {
         const [listed] = await stalled.list();
         const afterIt = await stalled.list(listed);
         await stalled.drop(listed);
+        expect((await call('teller', 'work', null, KEY)).error.message).toContain('an operator has dropped');
         return { waitedMicros, listed, after: [afterIt, await stalled.list(), (await stalled.retry(listed)).code, await balances('ann')] };
       },
     });
@@ -460,6 +461,44 @@ test.each([2, 3, 4])('%d actors on different nodes that have had effects and wai
   });
   expect(result).toEqual([ids.map(() => 'ok'), [size, ...ids.map(() => 0)], true, true]);
   expect(eventsOf(eventLog, 'call.cycle').length).toBeGreaterThan(0);
+});
+
+test.each(['pay', 'get'])('many opposite operations whose first call is %s, and closes a cycle, all end', async (operation) => {
+  let sleep;
+  const send = async (ctx, to) => {
+    ctx.state.n -= 1;
+    await sleep(30_000);
+    await ctx.call(labActor(to), operation, 1);
+  };
+  const { result } = await bank({
+    operations: { send },
+    async script({ call, access }) {
+      await call('ann', 'get');
+      sleep = (micros) => access().runtime.platform.clock.sleep(micros);
+      const opposite = (nth) => (nth % 2 === 0 ? call('ann', 'send', 'ben') : call('ben', 'send', 'ann'));
+      return Promise.all(Array.from({ length: 20 }, (_, nth) => opposite(nth)));
+    },
+  });
+  expect(result.map(outcomeOf)).toEqual(Array(20).fill('ok'));
+});
+
+test('an operation that gets further in each run does not stall', async () => {
+  let sleep;
+  const work = async (ctx) => {
+    for (let step = 0; step < 30; step++) await ctx.call(labActor('ann'), 'slow', null);
+  };
+  const { result } = await bank({
+    config: { invocationMicros: 3 * SECOND, finishMicros: 8 * SECOND },
+    operations: { work, slow: (ctx) => sleep(SECOND).then(() => (ctx.state.n += 1)) },
+    async script(stage) {
+      await stage.call('ann', 'get');
+      sleep = (micros) => stage.access().runtime.platform.clock.sleep(micros);
+      await stage.call('teller', 'work', null, { deadlineMicros: SECOND });
+      await stage.sleep(90 * SECOND);
+      return stage.balances('ann');
+    },
+  });
+  expect(result).toEqual([30]);
 });
 
 test('a call that merely waits behind a slow operation is no cycle', async () => {

@@ -6,6 +6,7 @@ import { type Bytes, DatabaseError, databaseErrorCode, type Micros, type Transac
 import type { ActorKv, KvEntry, ListOptions } from '../actor/actor.js';
 import { givenToCode } from '../actor/context-errors.js';
 import { batchSize } from '../buggify.js';
+import type { KelpieEvent } from '../events/kelpie-events.js';
 import type { HeldClaim } from '../ownership/claims.js';
 import { KelpieError, checkCallOptions } from '../values/errors.js';
 import { checkTextBytes, type Json, utf8 } from '../values/json.js';
@@ -216,7 +217,7 @@ class BufferedKv implements InvocationKv {
     this.#cleared = true;
     this.#changes += 1;
     this.#bytes = 0;
-    this.#runtime.emitter.emit({ type: 'kv.clear', actor: this.#held.actor.key, token: this.#held.token });
+    this.#emit({ type: 'kv.clear', actor: this.#held.actor.key, token: this.#held.token });
   }
 
   async list(prefix: string, options: ListOptions = {}): Promise<readonly string[]> {
@@ -269,7 +270,7 @@ class BufferedKv implements InvocationKv {
     if (text === undefined) this.#texts.delete(key);
     else this.#texts.set(key, text);
     const { actor, token } = this.#held;
-    this.#runtime.emitter.emit({ type: 'kv.write', actor: actor.key, token, key, value: sealed?.checksum ?? null });
+    this.#emit({ type: 'kv.write', actor: actor.key, token, key, value: sealed?.checksum ?? null });
   }
 
   /** A value from the buffer, or else from the database. */
@@ -289,7 +290,12 @@ class BufferedKv implements InvocationKv {
   #emitRead(key: string, value: number | null): void {
     const { actor, token } = this.#held;
     const isOvertaken = this.#entries.has(key) || this.#cleared;
-    if (!isOvertaken) this.#runtime.emitter.emit({ type: 'kv.read', actor: actor.key, token, key, value });
+    if (!isOvertaken) this.#emit({ type: 'kv.read', actor: actor.key, token, key, value });
+  }
+
+  /** The log reads the clock at some levels only, which must be no input of the operation. */
+  #emit(event: KelpieEvent): void {
+    this.#runtime.inputScope.run(undefined, () => this.#runtime.emitter.emit(event));
   }
 
   /** Merges buffered and stored keys from `begin` up to `end`, or all keys with the prefix `begin` when there is no end. */
@@ -343,7 +349,7 @@ class BufferedKv implements InvocationKv {
       );
     }
     if (changes !== this.#changes) return found;
-    this.#runtime.emitter.emit({
+    this.#emit({
       type: 'kv.list',
       actor: this.#held.actor.key,
       token: this.#held.token,
