@@ -84,7 +84,7 @@ const isOfCode = (body: AnyBody): body is Extract<AnyBody, { readonly type: (typ
 function note(call: Progress, body: AnyBody): undefined {
   switch (body.type) {
     case 'call.start':
-      call.hasCalled = true;
+      call.hasCalled ||= body.onlyReads !== true;
       break;
     case 'call.end':
       call.mayDoubt ||= body.outcome !== 'ok';

@@ -154,6 +154,8 @@ export type RequestEvent =
       readonly target: ActorName;
       readonly depth: number;
       readonly inFlight: number;
+      /** The called actor rejects it if it would have an effect. */
+      readonly onlyReads?: true;
     }
   | { readonly type: 'call.end'; readonly actor: ActorName; readonly request: string; readonly target: ActorName; readonly outcome: string }
   | RepeatEvent
