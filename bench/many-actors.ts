@@ -148,5 +148,5 @@ async function rowsOf(sizes: readonly number[], config: KelpieConfig, settleMill
   return rows;
 }
 
-/** The table in `docs/reference/kelpie-runtime.md`. It takes about a quarter of an hour. */
-export const manyActors = (): Promise<BenchRow[]> => rowsOf([100, 1_000, 10_000, 100_000], DEFAULT_CONFIG, 12_000);
+/** The table in `docs/reference/kelpie-runtime.md`. It takes a few minutes. */
+export const manyActors = (): Promise<BenchRow[]> => rowsOf([1_000, 10_000], DEFAULT_CONFIG, 12_000);

@@ -11,7 +11,7 @@ const LIBRARY: readonly Section[] = [
   {
     title: 'Write a test',
     opening:
-      'There are two ways. In a [simulation](../simulations/assertions.md), you start hosts and say what must hold. ' +
+      'In a [simulation](../simulations/assertions.md), you start hosts and say what must hold, or let the seed generate calls. ' +
       'For [`races`](../races/your-service.md), you describe a service and its requests, and need no assertion.',
     topics: [
       [

@@ -51,14 +51,12 @@ export function cataloguePage(): string {
   return [
     '# Scenarios, invariants and specs of Kelpie',
     '',
-    `${GENERATED} \`kelpie-dst list\` prints the same. [Detection](../reports/detection.md) lists the known bugs.`,
+    `${GENERATED} [Detection](../reports/detection.md) lists the known bugs.`,
     '',
     '## Scenarios',
     '',
-    ...table(
-      ['Scenario', 'Situation'],
-      scenarios.map(({ id, summary }) => [code(id), summary]),
-    ),
+    `\`kelpie-dst list scenarios\` describes each of them: ${scenarios.map(({ id }) => code(id)).join(', ')}.`,
+    '',
     '## Invariants',
     '',
     ...table(
