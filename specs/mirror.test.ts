@@ -1,4 +1,4 @@
-/** The TypeScript invariants of a spec and TLC must reject the same corrupted traces. docs/reports/mirror.md has the figures of a larger run. */
+/** The TypeScript invariants of a spec and TLC must reject the same corrupted traces. */
 // @module-tag slow
 import { expect, test } from 'vitest';
 import { tlcPlace } from '../runner/fixtures/installed-tlc.js';
