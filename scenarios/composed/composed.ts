@@ -113,7 +113,8 @@ export const composed: Scenario<KelpieParts> = {
   aimsAt: ['service'],
   knobs: ALL_KNOBS,
   ambient: 'adopt',
-  rounds: [1, 1, 1, 2, 2, 2, 2, 3],
+  // The restart after a round costs more than the work of a crowd.
+  rounds: [1, 1, 1, 1, 1, 2, 2, 3],
   chaosMicros: [3 * SECOND, 6 * SECOND, 12 * SECOND],
   convergenceMicros: CONVERGENCE_MICROS,
   operationKinds: PROGRAM_OPERATION_KINDS,

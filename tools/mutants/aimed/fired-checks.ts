@@ -4,8 +4,8 @@ import { draw } from '../../../runner/cases/draw.js';
 import { simulateCase } from '../../../runner/runs/simulate-case.js';
 import { catalogue } from '../../../scenarios/kelpie-catalogue.js';
 
-/** Ends the run of a mutant that loops. */
-const EVENTS_MAX = 200_000;
+/** Ends the run of a mutant that loops. Correct runs of a crowded seed can exceed 200,000. */
+const EVENTS_MAX = 500_000;
 
 /** The invariants and specs that a run violates if none of them ends it, or else its verdict. None if it passes. */
 export async function firedChecks(scenario: string, seed: number): Promise<readonly string[]> {
