@@ -47,12 +47,16 @@ export const gracefulDeactivation: CountingInvariant<EventBody> = {
     'request.answer',
     'forward',
     'forward.fail',
+    'operation.resume',
+    'operation.interrupt',
   ],
   start() {
     const deactivations = new Map<string, Deactivation>();
     const running = new Map<string, { readonly request: string; readonly event: number }>();
     /** The latest call that was answered with `shutting-down`. A node that runs out of time also answers the one that still has its turn. */
     const abandoned = new Map<string, string>();
+    /** An unfinished operation that has its turn and has not started. Nobody waits for it, and a node that stops leaves it to the next owner. */
+    const resuming = new Map<string, string>();
     /** These wait for another node, and not for the actor on this one. */
     const forwarded = new Set<string>();
     const returned = new Map<string, ReturnedCalls>();
@@ -70,7 +74,12 @@ export const gracefulDeactivation: CountingInvariant<EventBody> = {
           if (deactivation.settled.size < deactivation.waiting) return deactivation.violation;
         }
         switch (body.type) {
+          case 'operation.resume':
+            return void resuming.set(key, body.request);
+          case 'operation.interrupt':
+            return void resuming.delete(key);
           case 'invoke.start':
+            resuming.delete(key);
             running.set(key, { request: body.request, event: event.index });
             return undefined;
           case 'invoke.end':
@@ -101,9 +110,10 @@ export const gracefulDeactivation: CountingInvariant<EventBody> = {
             if (body.why === 'timeout') calls.open.add(body.request);
             return undefined;
           case 'deactivate.start': {
-            const last = body.reason === 'shutdown' ? abandoned.get(key) : undefined;
+            const last = body.reason === 'shutdown' ? (resuming.get(key) ?? abandoned.get(key)) : undefined;
             const settled = new Set([...calls.answered, ...(last === undefined ? [] : [last])]);
             abandoned.delete(key);
+            resuming.delete(key);
             return void deactivations.set(key, { waiting: body.pending, settled, violation: undefined });
           }
           case 'activate.fail':

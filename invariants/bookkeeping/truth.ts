@@ -10,7 +10,7 @@ import { getOrInsert } from './event-keys.js';
 import { PerProcess, PROCESS_ENDS } from './processes.js';
 
 export const TRUTH_TYPES = [
-  ...(['fault', 'phase', 'choice', 'boot', ...PROCESS_ENDS, 'stop', 'pause', 'resume'] as const),
+  ...(['fault', 'phase', 'choice', 'skip', 'boot', ...PROCESS_ENDS, 'stop', 'pause', 'resume'] as const),
   ...(['node.register', 'node.stop', 'node.leave', 'lease.expire-local', 'lease.lost', 'trouble.begin', 'trouble.end'] as const),
 ];
 
@@ -92,6 +92,9 @@ export class Truth {
         break;
       case 'choice':
         for (const cause of causesOfPoint(body.site)) this.#note(cause, event);
+        break;
+      case 'skip':
+        this.#note('wall-clock', event);
         break;
       case 'boot':
         this.#hasVersions ||= body.version !== undefined;

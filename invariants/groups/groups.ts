@@ -97,6 +97,8 @@ export const actorLifecycle = groupOf({
     'forward',
     'forward.fail',
     'invoke.end',
+    'operation.interrupt',
+    'operation.resume',
     'request.answer',
     'request.duplicate',
   ],

@@ -16,7 +16,7 @@ const REASONS = {
   peer: 'the run has no more processes',
 } as const satisfies Record<CollectionSize['per'], string>;
 
-/** Agents work on messages after their clients have left. Each step makes further work for at most this long. */
+/** Agents work on messages, and actors on unfinished operations, after their clients have left. Each step makes further work for at most this long. */
 const STEP_MICROS: Micros = 35_000_000;
 
 /** A node commits a sign of life more often than this. One that has no answer for so long still waits behind the backlog of a narrow link. */
@@ -40,7 +40,16 @@ export const memoryReturns: CountingInvariant<EventBody> = {
   id: 'memory-returns',
   statement: 'After healing, the collections in the memory of a node return to their baseline: none grows with the number of calls.',
   kind: 'eventually',
-  eventTypes: [...TRUTH_TYPES, 'node.settings', 'request.accept', 'request.answer', 'message.step', 'database', 'node.sizes'],
+  eventTypes: [
+    ...TRUTH_TYPES,
+    'node.settings',
+    'request.accept',
+    'request.answer',
+    'message.step',
+    'operation.interrupt',
+    'database',
+    'node.sizes',
+  ],
   start() {
     const actors = new Set<string>();
     let processes = 0;
@@ -68,6 +77,7 @@ export const memoryReturns: CountingInvariant<EventBody> = {
           calls.of(event).add(body.request);
         } else if (body.type === 'request.answer') calls.of(event).delete(body.request);
         else if (body.type === 'message.step') workUntil = body.how === 'new' ? event.at + STEP_MICROS : workUntil;
+        else if (body.type === 'operation.interrupt') workUntil = Math.max(workUntil, event.at + body.pauseMicros + STEP_MICROS);
         else if (body.type === 'node.sizes') {
           const last = excesses.get(incarnationOf(event));
           const before = last?.collections ?? body.collections;

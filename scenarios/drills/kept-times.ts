@@ -3,6 +3,7 @@ import type { Micros, NodeId, Platform } from '../../src/core/ports.js';
 import { SECOND } from '../../src/core/time.js';
 import { Reminders } from '../../src/kelpie/reminders/reminders.js';
 import { KEPT_FACTOR } from '../../src/kelpie/repeats/stored-journal.js';
+import { stalledOperations } from '../../src/kelpie/repeats/stalled-operations.js';
 import { ActorKeys, expiryKeys, repeatPrefixes } from '../../src/kelpie/storage/keys.js';
 import { KelpieError } from '../../src/kelpie/values/errors.js';
 import type { Json } from '../../src/kelpie/values/json.js';
@@ -253,7 +254,12 @@ const journals: Step = async (rig) => {
   rig.expect('the effects of a reminder that keeps failing', await rig.call(cell('called-by-d'), read), 1);
   await rig.call(cell('d'), (ctx) => ctx.reminders.cancel('r'));
   await rig.sleep(EXPIRY_LATE_MICROS);
-  rig.expect('what is kept for it after it was cancelled', (await rig.store.keys(repeatPrefixes.DUE_TIMES)).length, 0);
+  const operator = stalledOperations(rig.access('n1'));
+  const stalled = await rig.on('n1', () => operator.list());
+  rig.expect('the stalled operations after it was cancelled', stalled.length, 1);
+  for (const operation of stalled) await rig.on('n1', () => operator.drop(operation));
+  await rig.sleep(EXPIRY_LATE_MICROS);
+  rig.expect('what is kept for it after it was dropped', (await rig.store.keys(repeatPrefixes.DUE_TIMES)).length, 0);
 };
 
 export const keptTimes = drill({
