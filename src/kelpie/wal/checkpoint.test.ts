@@ -39,6 +39,20 @@ describe('checkpoints', () => {
     });
   });
 
+  it('keep what they have restored, even if its process died before the name was durable', async () => {
+    const world = new World();
+    world.disk.setCrashBehaviour('lose-names');
+    await world.boot((store) => store().save(checkpoint(1)));
+    const diesAfterRename: CheckpointParts = {
+      // It syncs another directory, which leaves the same state behind.
+      publish: (disk, _directory, path, bytes) => correctCheckpointParts.publish(disk, '.', path, bytes),
+    };
+    await world.run(({ disk, tracer }) => new CheckpointStore(disk, tracer, {}, diesAfterRename).save(checkpoint(2)), 'process');
+    // The machine crashes after each boot.
+    await world.boot(async (store) => expect(await store().restore()).toEqual(checkpoint(2)));
+    await world.boot(async (store) => expect(await store().restore()).toEqual(checkpoint(2)));
+  });
+
   it('refuse illegal arguments', async () => {
     const world = new World();
     await world.boot(async (store, disk) => {

@@ -86,6 +86,8 @@ export class CheckpointStore {
     try {
       await this.#disk.makeDirectory(directory);
       sequences = await this.#sequences();
+      // The last process may have died between its rename and its sync. A power loss would then take back what this one has restored.
+      if (sequences.length > 0) await this.#disk.syncDirectory(directory);
     } catch (error) {
       throw unavailable('read', error);
     }
