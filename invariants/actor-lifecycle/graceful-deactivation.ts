@@ -55,7 +55,7 @@ export const gracefulDeactivation: CountingInvariant<EventBody> = {
     const running = new Map<string, { readonly request: string; readonly event: number }>();
     /** The latest call that was answered with `shutting-down`. A node that runs out of time also answers the one that still has its turn. */
     const abandoned = new Map<string, string>();
-    /** An unfinished operation that has its turn and has not started. Nobody waits for it, and a node that stops leaves it to the next owner. */
+    /** An unfinished operation that has its turn and has not started. Nobody waits for it, and it may be left to the next owner. */
     const resuming = new Map<string, string>();
     /** These wait for another node, and not for the actor on this one. */
     const forwarded = new Set<string>();
@@ -110,7 +110,7 @@ export const gracefulDeactivation: CountingInvariant<EventBody> = {
             if (body.why === 'timeout') calls.open.add(body.request);
             return undefined;
           case 'deactivate.start': {
-            const last = body.reason === 'shutdown' ? (resuming.get(key) ?? abandoned.get(key)) : undefined;
+            const last = resuming.get(key) ?? (body.reason === 'shutdown' ? abandoned.get(key) : undefined);
             const settled = new Set([...calls.answered, ...(last === undefined ? [] : [last])]);
             abandoned.delete(key);
             resuming.delete(key);

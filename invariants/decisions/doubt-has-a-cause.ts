@@ -39,7 +39,8 @@ class DoubtHasACauseChecker implements Checker {
     const call = this.#callOf(event, body);
     if (body.type === 'invoke.start') this.#running.set(localKey(event, body.actor), call);
     if (body.type === 'invoke.start') this.#invoking.add(localKey(event, body.actor));
-    if (body.type === 'invoke.end') this.#invoking.delete(localKey(event, body.actor));
+    // The commit of an earlier activation may still be under way.
+    if (body.type === 'invoke.end' || body.type === 'activate.load') this.#invoking.delete(localKey(event, body.actor));
     const hasHookFailed = this.#followHook(event, body);
     if (call === undefined) return undefined;
     call.mayDoubt ||= hasHookFailed;

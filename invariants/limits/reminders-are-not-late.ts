@@ -81,7 +81,11 @@ class RemindersAreNotLateChecker implements Checker {
     const down = truth.untilMicros(['cluster-down']) > event.at ? truth.latest('cluster-down') : undefined;
     const { type } = event.body;
     const isTroubledStop = type === 'exit' && truth.untilMicros(['fault']) >= (truth.stopOf(event) ?? event).at;
-    if (event.node === this.#keeper.node && (type === 'kill' || type === 'crash' || isTroubledStop)) this.#keeper.isDead = true;
+    // A node that the cluster has declared failed registers as a new one, and does not continue its clock.
+    const body = bodyOf(event);
+    const isFailed = body.type === 'node.register' && body.earlier === 'failed';
+    const hasEnded = type === 'kill' || type === 'crash' || isFailed || isTroubledStop;
+    if (event.node === this.#keeper.node && hasEnded) this.#keeper.isDead = true;
     truth.observe(event);
     // Time in which all nodes were stopped does not count.
     if (down !== undefined && type === 'node.register')

@@ -97,8 +97,11 @@ class StepsArePromptChecker implements Checker {
       case 'operation.resume':
         this.#pausing.delete(on(body.actor));
         return begin('the start of the next call', on(body.actor));
-      case 'activate.done':
       case 'operation.finish':
+        // Its caller may be gone, and then gets no response until it repeats the request.
+        this.#begun.delete(`the response of ${on(`${body.actor} to ${body.request}`)}`);
+        return begin('the start of the next call', on(body.actor));
+      case 'activate.done':
       case 'operation.stall':
       case 'request.duplicate':
       case 'invoke.code-end':

@@ -188,7 +188,9 @@ class ModelChecker implements Checker {
       }
       case 'reminder.write': {
         const commit = this.#commits.get(`${actor} ${body.commit}`);
-        if (body.why === 'retry' && commit !== undefined) commit.after = postponed(commit, body.name);
+        if (commit === undefined) return undefined;
+        if (body.why === 'retry') commit.after = postponed(commit, body.name);
+        else if (commit.run === undefined) commit.after = detached(commit, body.name);
         return undefined;
       }
       default:
@@ -446,6 +448,16 @@ function postponed({ after, activation }: Commit, name: string): ActorData {
   if (reminder === undefined) return after;
   const failed = { ...reminder, failures: reminder.failures + 1, error: activation.failedWith };
   return { ...after, reminders: new Map(after.reminders).set(name, failed) };
+}
+
+/** The data after a due time of this reminder has stalled. */
+function detached({ after }: Commit, name: string): ActorData {
+  const reminder = after.reminders.get(name);
+  const reminders = new Map(after.reminders);
+  if (reminder?.next !== undefined) reminders.set(name, reminder.next);
+  else if (reminder === undefined || reminder.everyMicros === null) reminders.delete(name);
+  else reminders.set(name, { ...reminder, failures: 0, error: null });
+  return { ...after, reminders };
 }
 
 export const actorsFollowTheModel: Invariant<AnyBody> = {

@@ -165,6 +165,8 @@ class CallsTakeTheirTimeChecker implements Checker {
       }
       case 'operation.interrupt':
         return progress(body.pauseMicros);
+      case 'request.duplicate':
+        return body.how === 'stored' ? progress() : undefined;
       case 'invoke.end':
         for (const one of time.runs.values()) if (one.hasLeftSteps === true && body.codeRuns !== true) one.until = 0;
         return STORE_FAILURES.has(body.outcome) ? undefined : progress(body.outcome === 'ok' ? 0 : PAUSE_MICROS);
@@ -227,6 +229,7 @@ export const callsTakeTheirTime: Invariant<AnyBody> = {
     ] as const),
     'forward',
     'operation.interrupt',
+    'request.duplicate',
     'migrate.prepare',
     'primary.takeover',
     'primary.view',

@@ -215,7 +215,7 @@ export class ProgramRun {
       case 'reminders.cancel':
         return ctx.reminders.cancel(step.name);
       case 'reminders.list':
-        return (await ctx.reminders.list()).map(listedReminder);
+        return (await ctx.reminders.list()).filter(({ isStalled }) => !isStalled).map(listedReminder);
       default:
         return this.#performOther(step);
     }

@@ -131,6 +131,8 @@ export interface Reminder {
   /** How often `onReminder` has failed for this due time, and its last error. */
   readonly failures: number;
   readonly error: string | null;
+  /** In `list()`: this due time has stalled, and waits for an operator. The reminder may also be listed with its next one. */
+  readonly isStalled?: true;
 }
 
 export interface ReminderOptions {

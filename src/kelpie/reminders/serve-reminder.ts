@@ -55,7 +55,11 @@ export async function serveReminder(
         throw new KelpieError('invalid-argument', `${actor.key} cannot serve reminder ${name}: its type has no onReminder`);
       }
       const reminder = (await remindersOf(ctx).take(due)) ?? detachedIn(journal);
-      if (reminder === undefined) return;
+      if (reminder === undefined) {
+        // A hook or a call in a cycle may have changed the reminder between two runs. This run then stalls.
+        journal.details = { ...journal.details, isCancelled: true };
+        return;
+      }
       journal.details = { ...journal.details, firing: { ...reminder, payload: toStoredText(reminder.payload, `reminder ${name}`) } };
       await instance.onReminder(ctx, watched(reminder, watch));
     },

@@ -424,7 +424,7 @@ describe('an operation that can only fail again', { tags: 'slow' }, () => {
       async script({ call, sleep, stalled, balances }) {
         await call('plan', 'start');
         await sleep(20 * SECOND);
-        const errors = (await call('plan', 'list')).result.map(({ error }) => error);
+        const errors = (await call('plan', 'list')).result.map(({ error, isStalled }) => (isStalled ? error : null));
         const [paid] = await balances('plan');
         isFixed = true;
         await stalled.retry((await stalled.list())[0]);
