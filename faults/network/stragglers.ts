@@ -16,7 +16,8 @@ const fields = parameters(
   {
     nodes: nodeNames((_, { nodes, clients = [], clientHosts = [] }) => [...new Set([...nodes, ...clients, ...clientHosts])]),
     oneIn,
-    hitsMax: setting(2, 16),
+    // A guided storm asks for a single one.
+    hitsMax: { ...setting(2, 16), check: setting(1, 16).check },
   },
   LASTING_EPISODE,
 );

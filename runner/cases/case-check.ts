@@ -65,12 +65,15 @@ function checkParts(run: Case, scenario: Scenario, faults: readonly Fault[]): vo
  */
 const EPISODE = /^(?:[a-z0-9/-]{1,100}#(?:[1-9]\d{0,2}-)?[1-9]\d{0,8}\.|[1-9]\d{0,2}-)?[1-9]\d{0,8}$/;
 
-function whyNotInCase({ id, label, params }: FaultDraw, fault: Fault, run: Case, scenario: Scenario): string | undefined {
+function whyNotInCase({ id, label, params, before }: FaultDraw, fault: Fault, run: Case, scenario: Scenario): string | undefined {
   if (!label.startsWith(`${id}#`) || !EPISODE.test(label.slice(id.length + 1))) {
     return `fault '${id}' has the label '${label}', and it must be '${id}#' with the number of its episode, such as '${id}#1'`;
   }
   const wrong = fault.check(params);
-  return wrong === undefined ? whyNotOffered(fault, scenario, run.profile) : `the parameters of fault '${label}' are wrong: ${wrong}`;
+  if (wrong !== undefined) return `the parameters of fault '${label}' are wrong: ${wrong}`;
+  // `simulation` only keeps seeds of other scenarios from generating a fault. Another fault may still place it at a step.
+  const needs = before === undefined ? fault.needs : fault.needs.filter((need) => need !== 'simulation');
+  return whyNotOffered({ ...fault, needs }, scenario, run.profile);
 }
 
 const own = <T>(record: Readonly<Record<string, T>> | undefined, name: string): T | undefined =>

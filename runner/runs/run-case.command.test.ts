@@ -30,7 +30,8 @@ describe('a worker that draws its case', () => {
     const drawn: unknown[] = [];
     const outcome = await drawAndRun(askedFor(id), {}, (run) => void drawn.push(run));
     if (outcome === undefined) throw new Error('no case was drawn');
-    expect(drawn).toEqual([outcome.run.case]);
+    // The run replaces a fault that chooses steps with those that it has placed.
+    expect(drawn).toEqual([{ ...outcome.run.case, faults: expect.any(Array) }]);
     expect(Object.values(outcome.run.spec).some(({ steps }) => steps > 0)).toBe(true);
     expect(outcome.run).toEqual((await runCase(outcome.run.case, builtIn)).run);
   });

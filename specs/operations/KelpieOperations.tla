@@ -18,7 +18,7 @@
 (*   Stall           operation.stall, or hidden if its node dies first     *)
 (*   GiveWay         call.end, with the error of a cycle                   *)
 (*   Other           commit.start of another request                       *)
-(*   Takeover        activate.load                                         *)
+(*   Crash           activate.load                                         *)
 (* Hidden: Open, Call, Drop, Commit, Close, StoreStall.                    *)
 (***************************************************************************)
 EXTENDS Naturals
@@ -146,8 +146,8 @@ Other ==
     /\ phase' = "Idle"
     /\ UNCHANGED <<stored, call, yielded>>
 
-\* Another activation has the actor, on this node or another one.
-Takeover ==
+\* The activation is lost or has ended, and another one has the actor.
+Crash ==
     /\ phase' = "Idle"
     /\ UNCHANGED <<stored, call, marks>>
 
@@ -166,7 +166,7 @@ Next ==
     \/ Interrupt
     \/ GiveWay
     \/ Other
-    \/ Takeover
+    \/ Crash
 
 Spec == Init /\ [][Next]_vars
 

@@ -50,7 +50,7 @@ class Operations implements Projection<Type> {
     if (body.type === 'activate.load') {
       if (!isNewestHolder(actor, body.token)) return;
       Object.assign(actor, { node, running: undefined });
-      for (const operation of actor.operations.values()) this.#see(operation, step('Takeover'));
+      for (const operation of actor.operations.values()) this.#see(operation, step('Crash'));
     } else if ('token' in body ? body.token === actor.newestToken : node === actor.node) {
       this.#ofHolder(actor, body);
     }

@@ -3,6 +3,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { RealClock } from '../../real/clock.js';
 import { newAuthority } from '../../real/fixtures/certificates.js';
@@ -137,15 +138,15 @@ describe('a node in a program', () => {
     await expect(node.call('counter:a' as never, 'add', 1)).rejects.toThrow('use actorRef(namespace, id)');
   });
 
-  test('explains the failure of a call that outlives its operation', async () => {
+  test('explains the failure of a call that begins after its operation', async () => {
     let failure: Promise<unknown> | undefined;
     const Hasty = defineActor({
       name: 'hasty',
       state: () => 0,
-      operations: { run: (ctx) => void (failure = ctx.actor(Counter, 'a').add(1).catch(String)) },
+      operations: { run: (ctx) => void (failure = sleep(200).then(() => ctx.actor(Counter, 'a').add(1).catch(String))) },
     });
     await (await start({ ...optionsOf(0), actors: [Counter, Hasty] })).actor(Hasty, 'h').run();
-    expect(await failure).toContain('await every call');
+    expect(await failure).toContain('await every use of ctx');
   });
 
   test('refuses a service that agents never call', async () => {
