@@ -95,6 +95,8 @@ function note(call: Progress, body: AnyBody): undefined {
       break;
     case 'invoke.end':
       call.mustDoubt ||= call.hasCalled && (body.outcome === 'ended' || body.codeRuns === true);
+      // Its first call may have been stored and not yet sent, and the actor then finishes the operation.
+      call.mayDoubt ||= body.outcome === 'ended' && body.codeRuns === true;
       call.hasCalled = false;
       break;
     case 'program.end':

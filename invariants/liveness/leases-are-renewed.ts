@@ -76,7 +76,8 @@ class LeasesAreRenewedChecker implements Checker {
       case 'lease.expire-local': {
         const holder = this.#holders.of(event);
         const granted = holder.granted.get(body.actor);
-        if (granted?.token !== body.token) return undefined;
+        // Skipped time moves the wall clock, which ends a lease however well it is renewed.
+        if (granted?.token !== body.token || body.byWallClock) return undefined;
         if (event.at - granted.at < this.#renewableMicros) return undefined;
         this.comparisons++;
         holder.lost = Math.max(holder.lost, granted.lostBefore + 1);

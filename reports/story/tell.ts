@@ -1,6 +1,7 @@
 /** Puts the chosen happenings of a failure into lines, and compares the run with one that passes. */
 import type { Run } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
+import { assertionIn } from '../headline.js';
 import { counted } from '../text.js';
 import { dataOf, distinct, doerOf, type Happening, Happenings, hostIn, isTrouble, patternOf, hasStatus5xx, shapeOf } from './happenings.js';
 import { EventNotes } from './event-notes.js';
@@ -93,6 +94,8 @@ function linesOf(selection: Selection, run: Run): readonly StoryLine[] {
     const isRace = races.some(({ read, other, write }) => [read, other, write].includes(one));
     return {
       ...lineOf(one, !isApart(one)),
+      // The report begins with the whole message of an assertion.
+      ...(one === failure && assertionIn(run) !== undefined && { rest: undefined }),
       request: numbers.get(one) ?? (one.within === undefined ? undefined : numbers.get(one.within)),
       opens: numbers.has(one) || undefined,
       mark: one === failure ? 'failure' : witnesses.has(one.index) ? 'witness' : hit !== undefined ? 'fault' : isRace ? 'race' : undefined,

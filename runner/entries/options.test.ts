@@ -48,9 +48,12 @@ async function runOf(scenario: library.Scenario, seed = 1): Promise<library.Run>
 }
 
 /** What the program returns, or why its run fails. */
-async function outcomeOf(program: (sim: library.Sim) => unknown): Promise<unknown> {
+async function outcomeOf(program: (sim: library.Sim) => unknown, seed = 1): Promise<unknown> {
   let value: unknown;
-  const run = await runOf(simulation('options', { latencyMs: 5 }, async (sim) => void (value = await program(sim))));
+  const run = await runOf(
+    simulation('options', { latencyMs: 5 }, async (sim) => void (value = await program(sim))),
+    seed,
+  );
   return run.verdict === 'pass' ? value : (run.violations[0]?.seen ?? run.reason?.split('\n')[0]);
 }
 
@@ -215,7 +218,7 @@ const SUBJECTS: Readonly<Record<string, Subject>> = {
         const tasks = ['a', 'b', 'c', 'd'].map((name) => calls.callback(name, options) as (done: () => void) => unknown);
         const results = [...tasks, ...tasks, ...tasks].map((task) => Promise.resolve(task(() => {})).catch(String));
         return [await Promise.all(results), sim.now()];
-      }),
+      }, 2),
     changes: { onCall: () => expect(1).toBe(2), result: () => 7, atMost: 0, mayFail: false, style: 'node' },
   },
   'calls.run': {

@@ -69,8 +69,8 @@ describe.each([
   });
 });
 
-test('exactly the pinned dependencies have a reason in install.md', () => {
-  const rows = /^\| Pinned \|[^]*?\n\n/m.exec(readFileSync('docs/start/install.md', 'utf8'))?.[0] ?? '';
+test('exactly the pinned dependencies have a reason in tools/README.md', () => {
+  const rows = /^\| Pinned \|[^]*?\n\n/m.exec(readFileSync('tools/README.md', 'utf8'))?.[0] ?? '';
   const explained = rows.match(/(?<=`)[@\w][^` ]*(?=`)/g) ?? [];
   const pinned = Object.entries({ ...dependencies, ...optionalDependencies }).filter(([, version]) => /^\d/.test(String(version)));
   expect(explained.toSorted()).toEqual(pinned.map(([name]) => name).toSorted());

@@ -38,6 +38,7 @@ import { openTcpTransport } from '../../src/real/tcp-transport.js';
 import type { Case } from '../../src/core/run.js';
 import { simulate } from '../../src/sim/simulate.js';
 import type { TraceEvent } from '../../src/core/trace.js';
+import { isProgramOperation } from '../../scenarios/shared/programs/operations.js';
 import { draw } from '../cases/draw.js';
 import { type HttpPeers, openHttpPeers } from './fixtures/http-peers.js';
 
@@ -112,6 +113,8 @@ function casesDrawn(count: number): Case[] {
   for (let seed = 1; seed <= SEEDS_MAX && cases.length < count; seed++) {
     const run = draw(seed, kelpieCluster, { faults: [], profile: 'none', chaosMicros: CHAOS_MICROS });
     if (run.workload.nodes !== NODES || run.workload.operations.length > OPERATIONS_MAX || !hasEveryKind(run)) continue;
+    // Real nodes lack the generated actors.
+    if (run.workload.operations.some(isProgramOperation)) continue;
     // What an alarm answers depends on the time.
     if (workloadOf(run).alarms !== undefined) continue;
     const operations = operationsOf(run).map((operation) => ({ ...operation, deadlineMicros: PATIENT_MICROS }));

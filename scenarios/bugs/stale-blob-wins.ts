@@ -44,7 +44,7 @@ const loadCopyFirst =
       ),
     ]);
     if (blob === undefined || !isUpToDate(blob.checksum, loaded.checksum)) return loaded;
-    return { head: loaded.head, text: fromUtf8(blob.value), checksum: blob.checksum };
+    return { ...loaded, text: fromUtf8(blob.value), checksum: blob.checksum };
   };
 
 export const staleBlobWins = kelpieBug({

@@ -78,5 +78,5 @@ test('the README shows the failure of its test', () => {
   const fresh = new UserProject({ 'pay.test.js': code });
   onTestFinished(() => fresh.remove());
   const { output } = fresh.shell('vitest run');
-  for (const part of shown.split('...\n')) expect(output).toContain(part);
+  for (const part of shown.split(/\.\.\.\n?/)) expect(output).toContain(part);
 });
