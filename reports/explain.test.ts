@@ -11,7 +11,9 @@ import { plainWords } from './plain-events.js';
 
 async function failureOf(id: string, seed: number, bug: string): Promise<{ readonly run: Run; readonly trace: readonly TraceEvent[] }> {
   const drawn = draw(seed, find('scenario', catalogue.scenarios, id), { faults: catalogue.faults, bug });
-  const simulated = await simulateCase(drawn, catalogue, { record: true });
+  // These stories are about one crash.
+  const faults = drawn.faults.filter((fault) => fault.id !== 'crash/during-recovery');
+  const simulated = await simulateCase({ ...drawn, faults }, catalogue, { record: true });
   if (typeof simulated === 'string') throw new Error(simulated);
   return simulated;
 }

@@ -174,6 +174,11 @@ class ModelChecker implements Checker {
         if (serving !== undefined) serving.failedWith = 'actor-error';
         return undefined;
       }
+      case 'operation.stall':
+        // Without a run, it has lost too many nodes.
+        if (body.code === 'actor-error' && this.#activations.get(localKey(event, actor))?.failedRequest !== body.request)
+          this.#requests.allowForAll(actor, body.code);
+        return undefined;
       case 'activate.fail':
         return this.#activationFailed(event, actor, body.code);
       case 'commit.done':
@@ -469,7 +474,16 @@ export const actorsFollowTheModel: Invariant<AnyBody> = {
     ...(['program.record', 'program.work', 'program.recorded'] as const),
     ...(['activate.load', 'activate.done', 'activate.cycle', 'activate.fail', 'activate.drop'] as const),
     ...(['deactivate.yield', 'deactivate.done'] as const),
-    ...(['invoke.start', 'invoke.end', 'invoke.suspected', 'call.mismatch', 'commit.start', 'commit.done', 'rollback'] as const),
+    ...([
+      'invoke.start',
+      'invoke.end',
+      'invoke.suspected',
+      'operation.stall',
+      'call.mismatch',
+      'commit.start',
+      'commit.done',
+      'rollback',
+    ] as const),
     ...(['reminder.set', 'reminder.write', 'reminder.find', 'reminder.fire', 'reminder.fail', 'reminder.clock'] as const),
     ...TRUTH_TYPES,
   ],

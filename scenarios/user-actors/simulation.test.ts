@@ -74,8 +74,8 @@ describe('a simulation of actors', () => {
       check: async ({ actor, assert }) => assert((await actor(Card, 'c').read()) === 1, 'it has paid twice'),
     });
     const { run, trace } = (await firstFailure(scenario, 1)) as Simulated;
-    const shown = plainLog(run, trace).flatMap((line) => /calls place|responds to charge.*/.exec(line) ?? []);
-    expect(shown).toEqual(['calls place', 'responds to charge() of card:c: 1', 'calls place', 'responds to charge() of card:c: 2']);
+    const shown = plainLog(run, trace).flatMap((line) => /calls place|has committed version . of card:c/.exec(line) ?? []);
+    expect(shown).toEqual(['calls place', 'has committed version 1 of card:c', 'calls place', 'has committed version 2 of card:c']);
   });
 
   test('finds an effect outside of the context that a conflict repeats', { tags: 'full' }, async () => {

@@ -36,6 +36,9 @@ export interface Unfinished {
 
 const PAUSE = { min: UNFINISHED_PAUSE_MICROS_MIN, max: UNFINISHED_PAUSE_MICROS_MAX } as const;
 
+/** Code that blocks its node for less than this costs it no lease under the default settings. */
+const BLOCKED_MICROS_MIN: Micros = 15_000_000;
+
 export class UnfinishedOperations {
   readonly #runtime: JournalRuntime;
   readonly #held: HeldClaim;
@@ -106,12 +109,17 @@ export class UnfinishedOperations {
     if (journal === undefined || !this.#afterLoss.delete(request)) return undefined;
     const calls = journal.boundCalls;
     const { restarts } = journal.details;
+    const { node, incarnation } = this.#runtime;
+    const process = `${node}.${incarnation}`;
+    const atMicros = this.#runtime.platform.clock.wallMicros();
+    // A process that lives and loses leases in quick succession has trouble of its own.
+    if (restarts?.process === process && atMicros - restarts.atMicros < BLOCKED_MICROS_MIN) return undefined;
     const count = restarts?.calls === calls ? restarts.count + 1 : 1;
     if (count > UNFINISHED_RESTARTS_MAX) {
       const message = `${count} nodes in a row were lost at the same step of request ${request}; check whether its code crashes or blocks them`;
       return new KelpieError('actor-error', message, { unsure: true });
     }
-    journal.details = { ...journal.details, restarts: { count, calls } };
+    journal.details = { ...journal.details, restarts: { count, calls, process, atMicros } };
     await journal.saveDetails();
     return undefined;
   }

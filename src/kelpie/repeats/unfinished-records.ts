@@ -26,8 +26,16 @@ export interface UnfinishedRecord
   readonly isDetached?: true | undefined;
   /** Another operation has cancelled or replaced the reminder, so its actor no longer lists it. */
   readonly isCancelled?: true | undefined;
-  /** How many runs have begun after the loss of a node, since the journal has had this many calls. */
-  readonly restarts?: { readonly count: number; readonly calls: number } | undefined;
+  readonly restarts?: Restarts | undefined;
+}
+
+/** The runs that have begun after the loss of a node, since the journal has had `calls`. */
+export interface Restarts {
+  readonly count: number;
+  readonly calls: number;
+  /** The process and the wall clock of the last one. */
+  readonly process: string;
+  readonly atMicros: Micros;
 }
 
 /** A call or a record of a stalled operation. */
