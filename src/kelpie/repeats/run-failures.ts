@@ -45,6 +45,8 @@ export function fateOf(failure: RunFailure, { afterThrow }: Task, journal: Store
   if (isTransient) return 'continues';
   if (hasDiverged) return 'stalls';
   if (thrown?.isUnsure === true) return remains === 'final' ? 'stalls' : 'continues';
+  // An operator may restore a damaged record.
+  if (error.code === 'corrupted') return remains === 'final' ? 'stalls' : 'continues';
   if (error.retriable) return remains === 'final' ? 'ends' : 'continues';
   // The code has not chosen this end: for example, it has returned, and its state cannot be stored.
   if (thrown === undefined) return 'stalls';

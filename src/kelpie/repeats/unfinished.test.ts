@@ -183,6 +183,23 @@ describe('an interrupted operation', () => {
     expect(result).toEqual([false, [-30, 30]]);
   });
 
+  test('goes on once a damaged record is restored', async () => {
+    let isDamaged = true;
+    const { result } = await bank({
+      operations: {
+        transfer: (ctx) => pay(ctx, 'ann', -30).then(() => ctx.call(labActor('ben'), 'deposit', 30)),
+        deposit: (ctx, amount) => (isDamaged ? Promise.reject(new KelpieError('corrupted', 'a record')) : (ctx.state.n += amount)),
+      },
+      async script({ call, sleep, balances }) {
+        const first = await call('teller', 'transfer');
+        isDamaged = false;
+        await sleep(20 * SECOND);
+        return [outcomeOf(first), await balances('ann', 'ben')];
+      },
+    });
+    expect(result).toEqual(['unknown corrupted', [-30, 30]]);
+  });
+
   test('ends with a rejection, and is not listed', async () => {
     const refunding = async (ctx) => {
       await pay(ctx, 'ann', -30);
