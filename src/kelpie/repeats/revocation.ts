@@ -35,14 +35,17 @@ export async function sendAttempt(attempt: Attempt, store: () => Promise<void>):
   const response = await send(call).catch((thrown: unknown) => {
     const error = KelpieError.from(thrown);
     if (!isOpen || attempt.remains === 'final') throw error;
-    // Under a new id, the called actor would make its own calls twice.
-    if (error.unsure || error.retriable || attempt.remains !== undefined || entry.hasRemains) throw error.asUnsure();
+    if (error.unsure || error.retriable) throw error.asUnsure();
+    // Under a new id, the called actor would make its own calls twice. So no repeat can make its rejection certain.
+    if (attempt.remains !== undefined && error.code !== 'actor-error') attempt.remains = 'final';
+    if (attempt.remains !== undefined) throw error.asUnsure();
     rejection = error;
     return send({ ...call, revokes: true }).catch(() => Promise.reject(error.asUnsure()));
   });
   // The first copy was quicker.
   if (response.result !== revokedOutcome(call.request)) return response;
-  attempt.entry = withNextId(entry, call);
+  const { hasRemains: _, ...withoutRemains } = entry;
+  attempt.entry = withNextId(withoutRemains, call);
   if (rejection !== undefined) throw rejection;
   await store();
   return send(renamed(watched, attempt.entry));

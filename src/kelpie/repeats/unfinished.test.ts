@@ -319,6 +319,35 @@ describe('an operation that can only fail again', { tags: 'slow' }, () => {
     expect(result).toEqual([expected, stalls]);
   });
 
+  test.each([
+    [0, 'error invalid-argument', 0],
+    [30, 'unknown invalid-argument', 1],
+  ])('blocks nobody if an interrupted call pays %d and then rejects it', async (amount, outcome, stalls) => {
+    let runs = 0;
+    const { result } = await bank({
+      operations: {
+        transfer: (ctx) => ctx.call(labActor('agent'), 'act', null, { timeoutMicros: SECOND }),
+        async act(ctx) {
+          // Its first run is interrupted while it may have an effect.
+          await ctx.call(labActor('ann'), 'slow', null).catch(() => undefined);
+          throw rejection('no');
+        },
+        async slow(ctx) {
+          if (++runs === 1) await new Promise((resolve) => ctx.signal.addEventListener('abort', resolve));
+          if (amount === 0) throw rejection('closed');
+          ctx.state.n += amount;
+        },
+      },
+      async script({ call, sleep, stalled }) {
+        await call('teller', 'transfer', null, { ...KEY, deadlineMicros: 2 * SECOND });
+        await sleep(10 * SECOND);
+        const other = await call('teller', 'add', null, { deadlineMicros: SECOND });
+        return [outcomeOf(other), (await stalled.list()).length, outcomeOf(await call('teller', 'transfer', null, KEY))];
+      },
+    });
+    expect(result).toEqual(['ok', stalls, outcome]);
+  });
+
   test('is named by the calls that it blocks, and can be dropped before it stalls', async () => {
     const { result } = await bank({
       operations: { work: (ctx) => ctx.record('charge', () => Promise.reject(new Error('down'))) },
