@@ -29,6 +29,8 @@ class PossibleMovesSucceedChecker implements Checker {
   readonly #targets = new Set<string>();
   readonly #orders = new Map<string, { readonly actor: Actor; readonly event: number; readonly isPossible: boolean }>();
   #hasLostNode = false;
+  /** A node rejects orders until it is registered. */
+  readonly #starting = new Set<NodeId>();
 
   constructor(cooldownMicros: Micros) {
     this.#cooldownMicros = cooldownMicros;
@@ -41,6 +43,10 @@ class PossibleMovesSucceedChecker implements Checker {
       case 'failover.plan':
         this.#hasLostNode = true;
         return undefined;
+      case 'node.settings':
+        return 'leaseMicros' in body.settings ? void this.#starting.add(event.node) : undefined;
+      case 'node.register':
+        return void this.#starting.delete(event.node);
       case 'claim.commit':
         return body.capacity < CAPACITY_MIN ? undefined : void this.#targets.add(typeOn(body.actor, event.node));
       case 'activate.done':
@@ -73,7 +79,7 @@ class PossibleMovesSucceedChecker implements Checker {
   #ordered(event: TraceEvent, op: string, { book, to }: { readonly book?: string; readonly to?: NodeId }): undefined {
     if (book === undefined || to === undefined) return;
     const actor = this.#actor(book);
-    const isFree = actor.openOrders === 0 && event.at >= actor.movableAt;
+    const isFree = this.#starting.size === 0 && actor.openOrders === 0 && event.at >= actor.movableAt;
     const isElsewhere = actor.activeOn !== undefined && actor.activeOn !== to;
     this.#orders.set(op, { actor, event: event.index, isPossible: isFree && isElsewhere && this.#targets.has(typeOn(book, to)) });
     actor.openOrders++;
@@ -99,6 +105,7 @@ export const possibleMovesSucceed: Invariant<EventBody> = {
   kind: 'always',
   eventTypes: [
     ...TRUTH_TYPES,
+    'node.settings',
     'failover.plan',
     'claim.commit',
     'claim.lost',

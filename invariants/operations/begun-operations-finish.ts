@@ -65,8 +65,10 @@ class FinishChecker implements Checker {
         if (running !== undefined) running.state = 'running';
         return undefined;
       case 'invoke.end':
+        // The commit of an earlier activation may end during a run of this one.
+        if (running?.token !== body.token) return undefined;
         this.#running.delete(localKey(event, body.actor));
-        if (running?.state !== 'running' || body.outcome === 'ended' || running.token !== body.token) return undefined;
+        if (running.state !== 'running' || body.outcome === 'ended') return undefined;
         running.state = body.outcome === 'ok' || body.isThrown === true ? 'may-have-ended' : 'failed';
         return undefined;
       case 'operation.interrupt':
