@@ -172,6 +172,8 @@ describe.skipIf(process.arch !== 'x64')('the reader beside the samples finds wha
     try {
       const cwd = join(root, 'cluster');
       execFileSync('tar', ['xzf', `${name}.tar.gz`], { cwd });
+      // The changelog's step for a program that sets this option to false.
+      if (release === '3dc023ad') execFileSync('sed', ['-i', '/^ *strictCalls,$/d', 'actors.mjs'], { cwd });
       return (await promisify(execFile)(process.execPath, args, { cwd, env: { ...process.env, ...variables } })).stdout;
     } finally {
       rmSync(root, { recursive: true });
