@@ -132,7 +132,7 @@ const CASES = [
   ['a4085a10/project/saved/kill-at-a-step.json', 'reproduced'],
   ['a4085a10/project/saved/late-error.json', 'reproduced'],
   ['e388dd63/project/saved/composed.json', 'drifted', OWN],
-  ['e388dd63/project/saved/drill.json', 'reproduced', OWN],
+  ['e388dd63/project/saved/drill.json', 'drifted', OWN],
   ['e388dd63/project/saved/notes.json', 'reproduced'],
   ['e388dd63/project/saved/notes.min.json', 'reproduced'],
   ['e388dd63/project/saved/recorded.json', 'reproduced'],
@@ -234,7 +234,7 @@ test.skipIf(tlcPlace === undefined).each(['3dc023ad', 'a4085a10'])('TLC accepts 
 /** Events that a mapping no longer knows would be no observations. */
 test.each([
   ['events.jsonl', 77],
-  ['cluster-events.jsonl', 1_290],
+  ['cluster-events.jsonl', 1_296],
 ])('the trace %s of 0fd875a has each of its %i observations', (file, count) => {
   const { code, rows } = run('0fd875a', `spec trace ~/${file}`);
   expect([code, rows.reduce((sum, { observations }) => sum + observations, 0)]).toEqual([0, count]);

@@ -168,7 +168,7 @@ describe('an interrupted operation', () => {
 
   test('that was a reminder is finished first too', async () => {
     const transfer = interruptedTransfer();
-    const { result } = await bank({
+    const { result, eventLog } = await bank({
       operations: { start: (ctx) => ctx.reminders.set('rent', { afterMicros: 0 }), cancel: (ctx) => ctx.reminders.cancel('rent') },
       hooks: { onReminder: (ctx) => transfer(ctx, 30) },
       async script({ call, until, eventLog, sleep, world, balances }) {
@@ -181,6 +181,44 @@ describe('an interrupted operation', () => {
       },
     });
     expect(result).toEqual([false, [-30, 30]]);
+    expect(eventsOf(eventLog, 'operation.resume')).toHaveLength(1);
+  });
+
+  test('keeps the calls that wait for it in their order, reads with an id among them', async () => {
+    let failures = 0;
+    const { result } = await bank({
+      operations: { work: (ctx) => ctx.record('charge', () => (++failures < 6 ? Promise.reject(new Error('down')) : null)) },
+      async script({ call, sleep }) {
+        await call('teller', 'work');
+        const calls = [];
+        for (const [operation, options] of [['get', KEY], ['add'], ['add', { requestId: 'second' }], ['get', { requestId: 'last' }]]) {
+          calls.push(call('teller', operation, null, options));
+          await sleep(10_000);
+        }
+        return (await Promise.all(calls)).map(({ result }) => result);
+      },
+    });
+    expect(result).toEqual([0, 1, 2, 2]);
+  });
+
+  test('puts a call that turns out to write back in its place', async () => {
+    let failures = 0;
+    const work = (ctx) => ctx.record('charge', () => (++failures < 2 ? sleep(SECOND).then(() => Promise.reject(new Error('down'))) : null));
+    let sleep;
+    const { result } = await bank({
+      operations: { work },
+      async script(stage) {
+        await stage.call('teller', 'get');
+        sleep = (micros) => stage.access().runtime.platform.clock.sleep(micros);
+        const calls = [];
+        for (const [operation, options] of [['work'], ['add'], ['add', KEY]]) {
+          calls.push(stage.call('teller', operation, null, options));
+          await stage.sleep(100_000);
+        }
+        return (await Promise.all(calls)).slice(1).map(({ result }) => result);
+      },
+    });
+    expect(result).toEqual([1, 2]);
   });
 
   test('goes on once a damaged record is restored', async () => {
@@ -432,7 +470,11 @@ describe('an operation that can only fail again', { tags: 'slow' }, () => {
         const [listed] = await stalled.list();
         const afterIt = await stalled.list(listed);
         await stalled.drop(listed);
-        expect((await call('teller', 'work', null, KEY)).error.message).toContain('an operator has dropped');
+        const repeat = await call('teller', 'work', null, KEY);
+        expect([outcomeOf(repeat), repeat.error.message]).toEqual([
+          'unknown actor-error',
+          expect.stringContaining('an operator has dropped'),
+        ]);
         return { waitedMicros, listed, after: [afterIt, await stalled.list(), (await stalled.retry(listed)).code, await balances('ann')] };
       },
     });
