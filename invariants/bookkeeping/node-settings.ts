@@ -9,7 +9,7 @@ import { withMargin } from './margin.js';
 /** A monotonic clock is off by less than one part in this many, also beyond the fault budget. */
 export const DRIFT_ONE_IN = 10;
 /** Deadlines are rounded up, and the events of the world by up to 5 ms. */
-export const GRAIN_MICROS: Micros = DEADLINE_GRAIN_MICROS + 20_000;
+const GRAIN_MICROS: Micros = DEADLINE_GRAIN_MICROS + 20_000;
 
 /** A time that follows from a setting: `times` its value, and `plus`. */
 export interface Bound {

@@ -4,7 +4,7 @@
  */
 export { AGENT_ITERATIONS_MAX, AGENT_MESSAGES_KEPT, AGENT_PAUSE_MICROS_MAX, AGENT_TEXT_BYTES_MAX } from './agents/agent-state.js';
 export { PEER_PAUSE } from './agents/peers.js';
-export { REMOVAL_MICROS, TURN_MICROS } from './actor/trials.js';
+export { REMOVAL_MICROS } from './actor/trials.js';
 export { BUGGIFY_MOMENT_MICROS } from './buggify.js';
 export { ATTEMPT_MICROS_DEFAULT } from './calls/client.js';
 export { WORKING_MICROS } from './calls/rpc.js';

@@ -33,7 +33,7 @@ const LONG_TRIAL_MICROS: Micros = 10_000_000;
 /** A timer that is later than this was held up by code that blocks the node. */
 const LATE_MICROS: Micros = 1_000_000;
 /** How long a call waits for its trial. It is started without one after that: a dead node may have had very many calls. */
-export const TURN_MICROS: Micros = 1_000_000;
+const TURN_MICROS: Micros = 1_000_000;
 /** Between attempts to remove a name. */
 const REMOVAL_PAUSE_MICROS: Micros = 100_000;
 /** How long a node that is still up takes to remove a name once the database is back: a backoff and a transaction. */
