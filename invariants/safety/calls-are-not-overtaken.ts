@@ -47,8 +47,9 @@ export const callsAreNotOvertaken: CountingInvariant<EventBody> = {
         if (body.type === 'operation.resume' && mailbox.isPausing) mailboxes.set(key, { waiting: new Map() });
         if (body.type !== 'invoke.start' || mailbox.isPausing) return undefined;
         const accepted = waiting.get(body.request);
-        if (accepted === undefined) return undefined;
         waiting.delete(body.request);
+        // Copies of a call that only reads wait one by one, so its id does not say which has started.
+        if (accepted === undefined || body.onlyReads) return undefined;
         mailbox.last = { request: body.request, accepted, started: event };
         if (last !== undefined) this.comparisons++;
         if (last === undefined || last.accepted < accepted) return undefined;
