@@ -297,6 +297,7 @@ export const operations = groupOf({
   module: 'KelpieOperations',
   main: ['call.start', 'record.start'],
   others: [
+    'activate.load',
     'call.end',
     'commit.conflict',
     'commit.done',

@@ -48,6 +48,9 @@ class FinishChecker implements Checker {
     switch (body.type) {
       case 'invoke.start':
         return this.#start(event, body);
+      case 'activate.load':
+        // The commit of the activation before may still be under way, while a hook of this one calls.
+        return void this.#running.delete(localKey(event, body.actor));
       case 'call.start':
         if (running !== undefined) this.#callers.set(`${body.target} ${body.request}`, running);
         return undefined;
@@ -141,6 +144,7 @@ export const begunOperationsFinish: Invariant<EventBody> = {
   spec: 'KelpieOperations!FinishedFirst',
   eventTypes: [
     ...TIME_SINCE_HEAL_TYPES,
+    'activate.load',
     'invoke.start',
     'invoke.end',
     'call.start',
