@@ -51,6 +51,8 @@ function lateAt(at: Micros, replay: Replay | undefined): LateReplay | undefined 
 export class ReplayProgress {
   /** By incarnation of a node. */
   readonly #replays = new Map<string, Replay>();
+  /** A node may be told to stop before it has read its log. It then replays nothing. */
+  readonly #stopping = new Set<string>();
 
   /** Returns the replay of the event's node if it has stopped and entries are left. */
   observe(event: TraceEvent): LateReplay | undefined {
@@ -59,6 +61,7 @@ export class ReplayProgress {
     const replay = this.#replays.get(incarnation);
     switch (body.type) {
       case 'wal.recover':
+        if (this.#stopping.has(incarnation)) return undefined;
         this.#replays.set(incarnation, {
           node: event.node,
           incarnation: event.incarnation,
@@ -81,6 +84,8 @@ export class ReplayProgress {
         if (replay.replayed.has(body.id) && replay.taken.size < replay.pending) replay.dueSince ??= event.at;
         return undefined;
       case 'node.stop':
+        this.#stopping.add(incarnation);
+        return void this.#replays.delete(incarnation);
       case 'stop':
       case 'kill':
       case 'crash':
