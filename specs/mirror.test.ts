@@ -10,7 +10,7 @@ const SCENARIOS: Record<string, readonly string[]> = {
   KelpieActorState: ['kv-state-atomicity', 'failing-commits', 'actor-lifecycle'],
   KelpieSingleActivation: ['failing-nodes', 'stuck-commits', 'migration'],
 };
-const [SEED = 1, COUNT = 60] = process.env['CORRUPTIONS']?.split(',').map(Number) ?? [];
+const [SEED = 1, COUNT = 120] = process.env['CORRUPTIONS']?.split(',').map(Number) ?? [];
 
 const tally = (judged) =>
   Object.entries(Object.groupBy(judged, ({ what, invariant = '' }) => `${what} ${invariant}`))

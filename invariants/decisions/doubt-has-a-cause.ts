@@ -107,6 +107,10 @@ function note(call: Progress, body: AnyBody): undefined {
       // The function of a record may have had an effect, however it ends.
       call.mayDoubt = true;
       break;
+    case 'operation.interrupt':
+      // Its end could not be stored, for example, so its actor runs it again.
+      call.mayDoubt = true;
+      break;
     case 'client.attempt':
       call.mayDoubt ||= body.attempt > 1;
       break;
@@ -134,6 +138,7 @@ export const doubtHasACause: Invariant<AnyBody> = {
     'invoke.start',
     'invoke.end',
     'invoke.suspected',
+    'operation.interrupt',
     'call.start',
     'call.end',
     'program.send',
