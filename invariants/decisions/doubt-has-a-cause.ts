@@ -108,7 +108,8 @@ function note(call: Progress, body: AnyBody): undefined {
       call.mayDoubt = true;
       break;
     case 'operation.interrupt':
-      // Its end could not be stored, for example, so its actor runs it again.
+    case 'operation.stall':
+      // Its actor or an operator may run it again.
       call.mayDoubt = true;
       break;
     case 'client.attempt':
@@ -139,6 +140,7 @@ export const doubtHasACause: Invariant<AnyBody> = {
     'invoke.end',
     'invoke.suspected',
     'operation.interrupt',
+    'operation.stall',
     'call.start',
     'call.end',
     'program.send',
