@@ -131,9 +131,13 @@ export function checkSwitches(owner: string, given: object): void {
   if (wrong !== undefined) rejectInput(wrong);
 }
 
-/** The message for the first retired option that asks for what is gone. */
-export function wrongRetired(owner: string, given: object): string | undefined {
+/**
+ * The message for the first retired option that asks for what is gone.
+ * @param only for a definition that has had only this option, and may use the other names for its own fields.
+ */
+export function wrongRetired(owner: string, given: object, only?: keyof RetiredOptions): string | undefined {
   for (const [name, remedy] of Object.entries(RETIRED)) {
+    if (only !== undefined && name !== only) continue;
     const value: unknown = Reflect.get(given, name);
     if (value === undefined || (name === 'defaults' ? DEFAULTS.includes(value) : Boolean(value))) continue;
     return `${owner}: '${name}: ${JSON.stringify(value)}' is not supported. Remove it; ${remedy}`;

@@ -106,7 +106,7 @@ type Run = ((ctx: object, argument: unknown) => unknown) & { readonly [ARGUMENT]
 export function defineActor<const Name extends string, State, Operations extends Readonly<Record<string, Operation<State>>>>(
   options: ActorOptions<Name, State, Operations>,
 ): ActorDefinition<Name, State, Operations> {
-  const wrong = wrongField('defineActor', options, FIELDS) ?? wrongRetired(options.name, options);
+  const wrong = wrongField('defineActor', options, FIELDS) ?? wrongRetired(options.name, options, 'strictCalls');
   if (wrong !== undefined) throw new KelpieError('invalid-argument', wrong);
   const { name, state, stateSchema, operations, ...others } = options;
   const { namespace } = actorRef(name, 'any');
