@@ -126,7 +126,8 @@ describe.skipIf(!hasChromium)('the page of a lost entry of the log', () => {
       seen.add(index);
     }
     expect(seen.size).toBe(8);
-    const [before, heading] = [await selections(page), await textOf(page, '.details h2')];
+    const before = await selections(page);
+    const heading = await textOf(page, '.details h2');
     await page.reload();
     expect([await textOf(page, '.details h2'), await selections(page)]).toEqual([heading, before]);
   });
@@ -160,13 +161,15 @@ describe.skipIf(!hasChromium)('the page of a lost entry of the log', () => {
     const page = await opened('wal.html');
     const [, at] = /at ([\d.]+) s/.exec(await textOf(page, '.summary small')) ?? [];
     expect(await page.locator('.episode b').first().getAttribute('title')).toBe(`The failure, at ${Number(Number(at).toFixed(1))} s`);
-    const [bar, mark] = [await boxOf(page, '.episode'), await boxOf(page, '.episode b')];
+    const bar = await boxOf(page, '.episode');
+    const mark = await boxOf(page, '.episode b');
     expect(mark.x).toBeCloseTo(bar.x + bar.width, -0.5);
   });
 
   test('has panes that the pointer and the keys resize', async () => {
     const page = await opened('wal.html');
-    const [log, right] = [await boxOf(page, '.log'), await boxOf(page, '.right')];
+    const log = await boxOf(page, '.log');
+    const right = await boxOf(page, '.right');
     expect(log.width).toBe(1_280);
     await page.mouse.move(500, log.y - 1);
     await page.mouse.down();

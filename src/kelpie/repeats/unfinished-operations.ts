@@ -137,8 +137,8 @@ export class UnfinishedOperations {
   async failed(call: Call, journal: StoredJournal, error: KelpieError, wanted: Fate): Promise<Fate> {
     const { config, platform, emitter } = this.#runtime;
     const earlier = this.#operations.get(call.request);
-    const failingMicros =
-      earlier === undefined || hasProgressed(earlier, journal) ? 0 : platform.clock.monotonicMicros() - earlier.sinceMicros;
+    const stuck = withoutProgress(earlier, journal);
+    const failingMicros = stuck === undefined ? 0 : platform.clock.monotonicMicros() - stuck.sinceMicros;
     const fate = wanted === 'continues' && failingMicros >= config.finishMicros ? 'stalls' : wanted;
     const unstored =
       fate === 'continues' ? undefined : await failureOf(fate === 'ends' ? journal.end(error) : this.#stall(call, journal, error));
@@ -165,7 +165,8 @@ export class UnfinishedOperations {
     const mayHaveEnded = journal.state !== 'open';
     journal.reopen();
     const earlier = this.#operations.get(call.request);
-    const failures = earlier === undefined || hasProgressed(earlier, journal) ? 0 : earlier.failures;
+    const stuck = withoutProgress(earlier, journal);
+    const failures = stuck?.failures ?? 0;
     const isCallerGone = earlier === undefined && error.code === 'timeout';
     const pauseMicros = isCallerGone ? 0 : growingPauseMicros(failures, PAUSE, platform.random);
     this.#operations.set(call.request, {
@@ -173,7 +174,7 @@ export class UnfinishedOperations {
       journal,
       failures: failures + 1,
       calls: Math.max(earlier?.calls ?? 0, journal.boundCalls),
-      sinceMicros: earlier === undefined || failures === 0 ? nowMicros : earlier.sinceMicros,
+      sinceMicros: stuck?.sinceMicros ?? nowMicros,
       nextMicros: nowMicros + pauseMicros,
       yieldsTo: isOfCycle(error) ? (error.chain ?? []) : [],
       error,
@@ -220,7 +221,9 @@ export class UnfinishedOperations {
   }
 }
 
-const hasProgressed = ({ calls = -1 }: Unfinished, journal: StoredJournal): boolean => journal.boundCalls > calls;
+/** The operation, if an earlier run has failed and the last one has got no further. */
+const withoutProgress = (earlier: Unfinished | undefined, journal: StoredJournal): Unfinished | undefined =>
+  journal.boundCalls <= (earlier?.calls ?? -1) ? earlier : undefined;
 
 export function reportStall(
   emitter: Emitter,

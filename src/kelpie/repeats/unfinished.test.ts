@@ -88,7 +88,7 @@ describe('an interrupted operation', () => {
     expect(result.result).toBe(2);
   });
 
-  test('goes on after the deadline of its caller, who is told that it may take effect', async () => {
+  test('goes on after the deadline of its caller, which gets an indeterminate result', async () => {
     const { result } = await bank({
       config: { drainMicros: SECOND },
       operations: { transfer: interruptedTransfer() },

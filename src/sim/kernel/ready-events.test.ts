@@ -27,7 +27,8 @@ function crowd() {
     onCrash() {},
     onKill() {},
   });
-  const [one, other] = ['n1', 'n2'].map((node) => kernel.newProcess(node, 1, new NodeClock(0)));
+  const one = kernel.newProcess('n1', 1, new NodeClock(0));
+  const other = kernel.newProcess('n2', 1, new NodeClock(0));
   return { kernel, one, other, sizes, fired: [] };
 }
 
