@@ -16,10 +16,7 @@ export interface BenchRow {
   readonly lessIsBetter?: boolean;
 }
 
-/**
- * With this flag, the searches of stores and the wallet's benchmarks make one round. `sideBySide` and the starts of commands run once and
- * cold, so their figures mean nothing. A benchmark with a loop of its own may still run in full.
- */
+/** With this flag, `sideBySide` and the starts of commands run once and cold, so their figures mean nothing. */
 export const ONCE = '--once';
 export const isOnce = process.argv.includes(ONCE);
 
@@ -63,8 +60,8 @@ export async function processorMs(work: () => Promise<unknown>): Promise<number>
 }
 
 /** CPU time of Node with these arguments, and of all processes that it has waited for. Node does not report that, but a shell does. */
-export function nodeCpuMs(cwd: string, args: readonly string[], exitCode = 0): number {
-  const { status, stdout, stderr } = spawnSync('sh', ['-c', `"$@" >&2; [ $? = ${exitCode} ] && times`, 'sh', process.execPath, ...args], {
+export function nodeCpuMs(cwd: string, args: readonly string[]): number {
+  const { status, stdout, stderr } = spawnSync('sh', ['-c', '"$@" >&2 && times', 'sh', process.execPath, ...args], {
     cwd,
     encoding: 'utf8',
   });

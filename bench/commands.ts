@@ -5,7 +5,7 @@ import { packageRoot } from '../runner/spec-checking/model-checkers/package-root
 import { UsageError } from '../src/core/usage-error.js';
 import { type BenchRow, isOnce, median, nodeCpuMs } from './bench.js';
 
-export const CLI = join('dist', 'runner', 'cli.js');
+const CLI = join('dist', 'runner', 'cli.js');
 const STARTS = isOnce ? 1 : 9;
 const COMMANDS = [
   { name: '--help', command: '--help', msMax: 150 },
@@ -31,7 +31,7 @@ export async function start(): Promise<readonly BenchRow[]> {
 }
 
 /** The built checkout that `KELPIE_BEFORE` names. */
-export function otherCheckout(): string {
+function otherCheckout(): string {
   const before = process.env['KELPIE_BEFORE'];
   if (before === undefined || !existsSync(join(before, CLI))) {
     throw new UsageError(`KELPIE_BEFORE is ${before ?? 'not set'}; set it to the directory of another checkout, after npm ci there`);
@@ -48,12 +48,4 @@ export async function storms(): Promise<readonly BenchRow[]> {
   const [first, theirs, theirsAgain, last] = [packageRoot(), before, before, packageRoot()].map(seedMs) as [number, number, number, number];
   const times = { ours: (first + last) / 2, theirs: (theirs + theirsAgain) / 2 };
   return [{ bench: 'storms', unit: 'ms a seed', against: 'the other checkout', goal: 1, lessIsBetter: true, ...times }];
-}
-
-/** A default storm with and without `--tlc`. The time includes that of Java. */
-export async function stormWithTlc(): Promise<BenchRow> {
-  const seedMs = (flags: string): number => commandMs(packageRoot(), `storm --seeds ${SEEDS}${flags}`) / SEEDS;
-  const ours = seedMs(' --tlc');
-  const theirs = seedMs('');
-  return { bench: 'tlc', unit: 'ms a seed', against: 'without --tlc', goal: 1.75, lessIsBetter: true, ours, theirs };
 }

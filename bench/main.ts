@@ -4,17 +4,13 @@
  */
 import { UsageError } from '../src/core/usage-error.js';
 import { type BenchRow, ONCE } from './bench.js';
-import { start, storms, stormWithTlc } from './commands.js';
-import { explaining } from './explaining.js';
+import { start, storms } from './commands.js';
 import { generatedCalls } from './generated-calls.js';
 import { growth } from './growth/growth.js';
-import { guided } from './guided.js';
 import { manyActors } from './many-actors.js';
 import { httpRequests } from './node-programs.js';
 import { postgresCosts } from './postgres.js';
 import { realFailover } from './real-failover.js';
-import { service } from './service.js';
-import { largeData, stores } from './stores/stores.js';
 
 const benches: Readonly<Record<string, () => Promise<BenchRow | readonly BenchRow[]>>> = {
   'real-failover': realFailover,
@@ -22,29 +18,12 @@ const benches: Readonly<Record<string, () => Promise<BenchRow | readonly BenchRo
   http: httpRequests,
   calls: generatedCalls,
   postgres: postgresCosts,
-  stores,
-  'large-data': largeData,
   growth,
   start,
-  service,
   storms,
-  tlc: stormWithTlc,
-  explaining,
-  guided,
 };
 
-const ONLY_BY_NAME: ReadonlySet<string> = new Set([
-  'real-failover',
-  'many-actors',
-  'stores',
-  'large-data',
-  'growth',
-  'service',
-  'storms',
-  'tlc',
-  'explaining',
-  'guided',
-]);
+const ONLY_BY_NAME: ReadonlySet<string> = new Set(['real-failover', 'many-actors', 'growth', 'storms']);
 
 const wanted = process.argv.slice(2).filter((name) => name !== ONCE);
 const unknown = wanted.filter((name) => !(name in benches));

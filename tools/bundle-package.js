@@ -29,8 +29,6 @@ const BENCH_ENTRIES = [
   'bench/node-process.ts',
   'bench/postgres-process.ts',
   'bench/search/main.ts',
-  'bench/versions/main.ts',
-  'bench/wallet/real-stack.ts',
   'bench/porcupine/compare.ts',
   'bench/porcupine/measure.ts',
 ];

@@ -1,5 +1,5 @@
 /** Raft (Ongaro and Ousterhout, USENIX ATC 2014) with one entry in a message, and two bugs that each need several faults. */
-import type { HostContext, Sim, SimulationProgram } from '../../runner/entries/index.js';
+import type { HostContext, SimulationProgram } from '../../runner/entries/index.js';
 import { inTurn, load, SUPERVISED, type System, save } from './system.js';
 
 const SERVERS = ['n1', 'n2', 'n3'];
@@ -142,24 +142,8 @@ class Server {
   }
 }
 
-function stateGoals(sim: Sim, servers: readonly Server[]): void {
-  for (const one of servers) {
-    for (const other of servers) {
-      if (one === other) continue;
-      const conflict = one.state.log.findIndex(([term], at) => at < other.state.log.length && other.state.log[at]?.[0] !== term);
-      sim.sometimes('logs conflict', conflict >= 0);
-      sim.sometimes('a committed entry is in conflict', conflict >= 0 && conflict < one.commit);
-      sim.sometimes(
-        'a candidate has a rival',
-        one.role === 'candidate' && other.role !== 'follower' && one.state.term === other.state.term,
-      );
-    }
-  }
-}
-
-/** @param hasGoals adds coverage goals, which a guided storm steers by. */
-export const raftCluster =
-  (bug: Bug, hasGoals = false): SimulationProgram =>
+const raftCluster =
+  (bug: Bug): SimulationProgram =>
   async (sim) => {
     const servers = new Map<string, Server>();
     for (const name of SERVERS) {
@@ -184,7 +168,6 @@ export const raftCluster =
           commit <= state.log.length && state.log.every((entry, at) => at >= commit || (committed[at] ??= entry)[0] === entry[0]),
       ),
     );
-    if (hasGoals) sim.always('goals', () => stateGoals(sim, [...servers.values()]));
     await sim.host('client', async (host) => {
       for (let command = 1; command <= COMMANDS; ) {
         const response = await host.request(host.random.pick(SERVERS), { type: 'command', command }).catch(() => undefined);

@@ -1,6 +1,6 @@
 /**
- * `npm run bench:search [-- NAME...]` prints the rows of "Seeds per find" in docs/reports/speed.md. Exit code 1: a repaired system has failed.
- * The search was tuned on all systems but those of `held-out.ts`, so only these are published.
+ * `npm run bench:search [-- NAME...]` prints how many seeds a storm needs to find each bug. Exit code 1: a repaired system has failed.
+ * The search was tuned on all systems but those of `held-out.ts`.
  */
 import { rareSteps } from '../../faults/crash/rare-steps.js';
 import { draw, type Fault, faults, type Simulation, simulate, simulation } from '../../runner/entries/index.js';
