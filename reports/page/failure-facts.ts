@@ -178,7 +178,7 @@ function expectationOf(run: Run): Pick<PageFacts, 'expected' | 'seen'> {
 function headlineOf({ violations: [violation], pending, verdict, assertion }: Run, { headline }: Explanation): string {
   if (violation?.history?.stuck !== undefined && violation.history.isWeak !== true)
     return 'No order of the operations explains every result.';
-  // The simulator numbers its steps otherwise than the page its events, and a delivery that hangs begins as a step of the world.
+  // The simulator numbers its steps otherwise than the page its events.
   if (verdict === 'hang') return sentence(headline.replace(/ in event \d+,(?: on the world,)?/, ''));
   // These begin with the user's own text, or with the name of a host.
   if (violation?.invariant === 'assert' || (violation === undefined && verdict === 'crash'))

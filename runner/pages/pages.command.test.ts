@@ -208,6 +208,7 @@ describe.skipIf(!hasChromium)("the page of a user's simulation", () => {
       await sim.host('c', async (h) => { await h.request('api', 'a'); await h.request('api', 'b'); }).finished;`;
     const page = await pageOf('hang', body, 'kelpie-dst run --scenario ./hang.sim.js --seed 1 --hang-timeout 2s');
     expect(await page.locator('.row').last().innerText()).toContain('handles a request of c: "b"');
+    expect(await textOf(page, 'h1')).toContain('on api,');
   });
 });
 

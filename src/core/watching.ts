@@ -10,7 +10,8 @@ export interface Watching {
   readonly wasTerminated?: () => boolean;
   /**
    * Called before each event. Returns a reason if the run must end, which then has verdict `hang`. `events` is 0 before real work, which may take
-   * long. It is called again with the same number while long work advances, such as the search of a checker. A reason does not end that work.
+   * long. It is called again with the same number when the event continues a process, and while long work advances, such as the search of a
+   * checker. A reason does not end that work.
    */
   readonly onProgress?: (events: number, simMicros: Micros, node: NodeId) => string | undefined | void;
 }

@@ -182,6 +182,19 @@ describe('processes', () => {
     expect(ending.kind).toBe('idle');
   });
 
+  it('the watchdog learns of a process that runs within an event of the world', async () => {
+    let watched: string | undefined;
+    const { kernel } = kernelOf({ onProgress: (_events, _simMicros, node) => void (watched = node) });
+    const api = processOf(kernel, 'api');
+    const seen: unknown[] = [];
+    kernel.after(10, undefined, 'message', () => {
+      seen.push(watched);
+      kernel.runAs(api, 'message', () => void seen.push(watched));
+    });
+    await kernel.run();
+    expect(seen).toEqual(['', 'api']);
+  });
+
   it('a process that dies within its own step has no further effect', async () => {
     const events: string[] = [];
     const { kernel } = kernelOf({ listeners: [(event) => void events.push(event.body.type)] });

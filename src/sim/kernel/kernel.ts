@@ -272,6 +272,7 @@ export class Kernel implements Host {
     this.#explorer?.touched(process.machine);
     process.loop?.polls();
     this.current = process;
+    this.#onProgress?.(this.#events, this.#now, process.node);
     this.#guarded(process, callback);
   }
 
