@@ -48,16 +48,13 @@ export const gracefulDeactivation: CountingInvariant<EventBody> = {
     'forward',
     'forward.fail',
     'operation.resume',
-    'operation.interrupt',
-    'operation.stall',
-    'operation.finish',
   ],
   start() {
     const deactivations = new Map<string, Deactivation>();
     const running = new Map<string, { readonly request: string; readonly event: number }>();
     /** The latest call that was answered with `shutting-down`. A node that runs out of time also answers the one that still has its turn. */
     const abandoned = new Map<string, string>();
-    /** An unfinished operation that has its turn. Nobody waits for it, and it may be left to the next owner. */
+    /** An unfinished operation that had the last turn, which lasts until its trial has ended. Nobody need wait for its result. */
     const resuming = new Map<string, string>();
     /** These wait for another node, and not for the actor on this one. */
     const forwarded = new Set<string>();
@@ -78,11 +75,8 @@ export const gracefulDeactivation: CountingInvariant<EventBody> = {
         switch (body.type) {
           case 'operation.resume':
             return void resuming.set(key, body.request);
-          case 'operation.interrupt':
-          case 'operation.stall':
-          case 'operation.finish':
-            return void resuming.delete(key);
           case 'invoke.start':
+            if (resuming.get(key) !== body.request) resuming.delete(key);
             running.set(key, { request: body.request, event: event.index });
             return undefined;
           case 'invoke.end':
@@ -125,6 +119,7 @@ export const gracefulDeactivation: CountingInvariant<EventBody> = {
           case 'activate.drop':
             deactivations.delete(key);
             running.delete(key);
+            resuming.delete(key);
             calls.answered.clear();
             return undefined;
           case 'deactivate.done': {

@@ -118,10 +118,12 @@ const LASTING_ERRORS: ReadonlySet<string> = new Set(['corrupted', 'invalid-argum
 
 const hopelessWork = alarm('The background work of the runtime fails only with errors that pass.', (facts) => ({
   'work.fail'({ work, code }, event) {
-    // The code of an actor may reject a reminder, or the activation for a wake, with any error.
-    if (work === 'reminder-delivery' || work === 'wake' || !LASTING_ERRORS.has(code)) return undefined;
+    // The code of an actor may reject a reminder with any error.
+    if (work === 'reminder-delivery' || !LASTING_ERRORS.has(code)) return undefined;
     const does = `fails in its ${work}: ${code}`;
-    return code === 'corrupted' ? damageCauses(facts, event, does) : { does };
+    if (code === 'corrupted') return damageCauses(facts, event, does);
+    // A wake runs `onActivate`, which may exceed a limit or reject the activation.
+    return work === 'wake' ? undefined : { does };
   },
 }));
 

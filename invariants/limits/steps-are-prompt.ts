@@ -41,6 +41,8 @@ const CROWD = 200;
 /** Any step may also open a connection, or wait for two transactions that put its call on trial. */
 const FURTHER_MESSAGES = 20;
 
+const pairOf = (...nodes: readonly [NodeId, NodeId]): string => nodes.toSorted().join(' ');
+
 class StepsArePromptChecker implements Checker {
   comparisons = 0;
   readonly #messageMicros: Micros;
@@ -53,6 +55,8 @@ class StepsArePromptChecker implements Checker {
   readonly #targets = new Map<string, NodeId>();
   /** Actors between two runs of an unfinished operation. */
   readonly #pausing = new Set<string>();
+  /** When a call last went from one node to another, by both names. */
+  readonly #metAt = new Map<string, Micros>();
 
   constructor(
     private readonly truth: Truth,
@@ -85,12 +89,16 @@ class StepsArePromptChecker implements Checker {
         return begin('the delivery', on(body.request, body.to));
       case 'request.refuse':
         return end('the delivery', on(body.request));
-      case 'request.accept':
+      case 'request.accept': {
+        const sent = this.#begun.get(`the delivery of ${on(body.request)}`);
+        if (sent !== undefined) this.#metAt.set(pairOf(sent.node, event.node), event.at);
         begin('the start of the next call', on(body.actor));
         return end('the delivery', on(body.request));
+      }
       case 'forward.fail':
         begin('the start of the next call', on(body.actor));
-        // Without a fault, no call is sent to a node that has gone.
+        // A node announces its stop only to the processes that it has heard from. Those send it no call afterwards.
+        if (!this.truth.serves(body.to) && !this.#haveMet(event.node, body.to)) begin('the delivery', on(body.request, body.to));
         return end('the delivery', on(body.request, body.to));
       case 'operation.interrupt':
         return void this.#pausing.add(on(body.actor));
@@ -158,6 +166,11 @@ class StepsArePromptChecker implements Checker {
   #giveUp(delivery: string, event: TraceEvent): undefined {
     const begun = this.#begun.get(delivery);
     if (begun !== undefined && event.at - begun.at <= this.#boundOf('the delivery')) this.#begun.delete(delivery);
+  }
+
+  #haveMet(...nodes: readonly [NodeId, NodeId]): boolean {
+    const metAt = this.#metAt.get(pairOf(...nodes));
+    return metAt !== undefined && nodes.every((node) => metAt >= this.truth.untilMicros(['start'], node));
   }
 
   #boundOf(step: Step): Micros {

@@ -6,6 +6,7 @@ import { type Checker, type Invariant, violationAt, type ViolationDetails } from
 import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { CALL_EFFECT_TYPES, CallEffects } from '../bookkeeping/call-effects.js';
 import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
 import { TIME_SINCE_HEAL_TYPES, TimeSinceHeal } from '../bookkeeping/time-since-heal.js';
 
@@ -24,6 +25,8 @@ interface Operation {
   token: number;
   /** When it last ran or was interrupted. */
   activeMicros: Micros;
+  /** It has given way in a cycle of calls, or was let through by one that has. Others may then commit between its runs. */
+  isInCycle: boolean;
 }
 
 class FinishChecker implements Checker {
@@ -33,10 +36,7 @@ class FinishChecker implements Checker {
   readonly #operations = new Map<string, Map<string, Operation>>();
   /** By incarnation and actor. */
   readonly #running = new Map<string, Operation>();
-  /** The operation that has made a call, by its target and request, and then by the commit of that call. */
-  readonly #callers = new Map<string, Operation>();
-  /** The actors that have been in a cycle of calls, and so may have let calls through. */
-  readonly #inCycles = new Set<string>();
+  readonly #callers = new CallEffects<Operation>();
   #wakes = false;
   #now: Micros = 0;
 
@@ -44,6 +44,8 @@ class FinishChecker implements Checker {
     this.#time.observe(event);
     this.#now = event.at;
     const body = bodyOf(event);
+    const caller = this.#callers.observe(body);
+    if (caller !== undefined) caller.effect ??= event;
     const running = 'actor' in body && typeof body.actor === 'string' ? this.#running.get(localKey(event, body.actor)) : undefined;
     switch (body.type) {
       case 'invoke.start':
@@ -52,18 +54,13 @@ class FinishChecker implements Checker {
         // The commit of the activation before may still be under way, while a hook of this one calls.
         return void this.#running.delete(localKey(event, body.actor));
       case 'call.start':
-        if (running !== undefined) this.#callers.set(`${body.target} ${body.request}`, running);
+        if (running !== undefined) this.#callers.send(body, running);
         return undefined;
       case 'record.start':
         if (running !== undefined) running.effect ??= event;
         return undefined;
       case 'commit.start':
         return this.#commit(event, body, running);
-      case 'commit.done': {
-        const caller = this.#callers.get(`${body.actor} commit ${body.commit}`);
-        if (caller !== undefined) caller.effect ??= event;
-        return undefined;
-      }
       case 'commit.conflict':
         if (running !== undefined) running.state = 'running';
         return undefined;
@@ -80,7 +77,7 @@ class FinishChecker implements Checker {
       case 'reminder.fail':
         return this.#set(body, { state: 'may-have-ended' });
       case 'call.end':
-        if (body.outcome === 'transaction-conflict') this.#inCycles.add(body.actor);
+        if (running !== undefined && body.outcome === 'transaction-conflict') running.isInCycle = true;
         return undefined;
       case 'reminder.clock':
         this.#wakes = true;
@@ -107,22 +104,22 @@ class FinishChecker implements Checker {
     const ofActor = getOrInsert(this.#operations, actor, () => new Map<string, Operation>());
     const earlier = ofActor.get(request);
     // A repeat of a request that has ended begins again with its next effect.
-    const operation: Operation = earlier?.state === 'running' ? earlier : { actor, request, state: 'running', token, activeMicros: 0 };
+    const operation: Operation =
+      earlier?.state === 'running' ? earlier : { actor, request, state: 'running', token, activeMicros: 0, isInCycle: false };
+    operation.isInCycle ||= [...ofActor.values()].some((other) => other.isInCycle && other.state === 'running');
     ofActor.set(request, Object.assign(operation, { token, activeMicros: event.at }));
     this.#running.set(localKey(event, actor), operation);
     return undefined;
   }
 
   #commit(event: TraceEvent, body: Body<'commit.start'>, running: Operation | undefined): ViolationDetails | undefined {
-    const { actor, request, token, commit, isRead } = body;
+    const { actor, request, token, isRead } = body;
     if (running?.request === request) running.state = 'may-have-ended';
     if (request === null || isRead) return undefined;
-    const caller = this.#callers.get(`${actor} ${request}`);
-    if (caller !== undefined) this.#callers.set(`${actor} commit ${commit}`, caller);
     const ofActor = this.#operations.get(actor) ?? new Map<string, Operation>();
     for (const other of ofActor.values()) {
       if (other.state === 'may-have-ended' && other !== running) ofActor.delete(other.request);
-      if (other.effect === undefined || other.token > token || this.#inCycles.has(actor)) continue;
+      if (other.effect === undefined || other.token > token || other.isInCycle) continue;
       this.comparisons++;
       if (other.state !== 'running' && (other.state !== 'failed' || other.token !== token)) continue;
       const expected = `${actor} finishes ${other.request}, which has had an effect, before anything else`;
@@ -144,14 +141,12 @@ export const begunOperationsFinish: Invariant<EventBody> = {
   spec: 'KelpieOperations!FinishedFirst',
   eventTypes: [
     ...TIME_SINCE_HEAL_TYPES,
+    ...CALL_EFFECT_TYPES,
     'activate.load',
     'invoke.start',
     'invoke.end',
-    'call.start',
     'call.end',
     'record.start',
-    'commit.start',
-    'commit.done',
     'commit.conflict',
     'operation.interrupt',
     'operation.stall',

@@ -5,6 +5,7 @@
 import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { CALL_EFFECT_TYPES, CallEffects } from '../bookkeeping/call-effects.js';
 
 /** The id of a call ends with `/` and its number. A new id adds `.` and a count. */
 const NEW_ID = /(?<=\/\d+)\.\d+$/;
@@ -16,8 +17,7 @@ interface Copy {
 
 class OnceChecker implements Checker {
   comparisons = 0;
-  /** By the called actor and the request, and then by that actor and the commit. */
-  readonly #copies = new Map<string, Copy>();
+  readonly #copies = new CallEffects<Copy>();
   /** The first effect of each call. */
   readonly #effects = new Map<string, { readonly request: string; readonly index: number }>();
 
@@ -25,17 +25,13 @@ class OnceChecker implements Checker {
     const body = bodyOf(event);
     if (body.type === 'call.start') {
       const { target, request } = body;
-      this.#copies.set(`${target} ${request}`, { call: `${request.replace(NEW_ID, '')} to ${target}`, request });
+      this.#copies.send(body, { call: `${request.replace(NEW_ID, '')} to ${target}`, request });
     }
-    if (body.type === 'commit.start' && !body.isRead) {
-      const copy = this.#copies.get(`${body.actor} ${body.request}`);
-      if (copy !== undefined) this.#copies.set(`${body.actor} commit ${body.commit}`, copy);
-    }
-    const copy = body.type === 'commit.done' ? this.#copies.get(`${body.actor} commit ${body.commit}`) : undefined;
+    const copy = this.#copies.observe(body);
     if (copy === undefined) return undefined;
-    this.comparisons++;
     const first = this.#effects.get(copy.call) ?? { request: copy.request, index: event.index };
     this.#effects.set(copy.call, first);
+    if (NEW_ID.test(first.request) || NEW_ID.test(copy.request)) this.comparisons++;
     if (first.request === copy.request) return undefined;
     const seen = `it takes effect as ${first.request} and as ${copy.request}`;
     return violationAt(event, `the call ${copy.call} takes effect once`, seen, undefined, [first.index]);
@@ -47,6 +43,6 @@ export const effectsHappenOnce: Invariant<EventBody> = {
   statement: 'A call from one actor to another takes effect at most once, even if a later run of the caller gives it a new id.',
   kind: 'always',
   spec: 'KelpieOperations!EffectOnce',
-  eventTypes: ['call.start', 'commit.start', 'commit.done'],
+  eventTypes: CALL_EFFECT_TYPES,
   start: () => new OnceChecker(),
 };

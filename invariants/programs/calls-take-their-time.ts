@@ -42,8 +42,10 @@ interface ActorTime {
   progress: number;
   /** The calls of a repeat are sent only when the records of earlier runs have ended. */
   recordsUntil?: Micros;
-  /** The kill of the last owner that a call has missed. */
-  loss?: TraceEvent;
+  /** For each node, the end of the last owner that it has missed. */
+  readonly losses: Map<NodeId, TraceEvent>;
+  /** The nodes that could not release it. */
+  readonly unreleasedBy: Set<NodeId>;
   /** The process to which it is moving. */
   target?: { readonly node: NodeId; hasExited: boolean } | undefined;
 }
@@ -77,7 +79,14 @@ class CallsTakeTheirTimeChecker implements Checker {
     const body = anyBodyOf(event);
     if (!('actor' in body) || typeof body.actor !== 'string' || body.type.startsWith('lease.')) return this.#ofWorld(event, body);
     if (body.type === 'program.send')
-      getOrInsert(this.#actors, body.actor, () => ({ calls: new Map(), runs: new Map(), until: 0, progress: -1 }));
+      getOrInsert(this.#actors, body.actor, () => ({
+        calls: new Map(),
+        runs: new Map(),
+        losses: new Map(),
+        unreleasedBy: new Set(),
+        until: 0,
+        progress: -1,
+      }));
     const time = this.#actors.get(body.actor);
     if (time === undefined) return undefined;
     const violation = this.#judge(event, body.actor, time);
@@ -171,12 +180,15 @@ class CallsTakeTheirTimeChecker implements Checker {
         for (const one of time.runs.values()) if (one.hasLeftSteps === true && body.codeRuns !== true) one.until = 0;
         return STORE_FAILURES.has(body.outcome) ? undefined : progress(body.outcome === 'ok' ? 0 : PAUSE_MICROS);
       case 'forward': {
-        // Without a failover, nodes begin to watch the lease of a killed owner only when a call needs the actor.
+        // Without a failover, each node begins to watch the lease of a lost owner only when one of its calls needs the actor.
         const change = this.#truth.lastChangeOf(body.to);
-        if (change?.body.type !== 'kill' || change === time.loss) return undefined;
-        time.loss = change;
+        const isLost = change?.body.type === 'kill' || (change?.body.type === 'exit' && time.unreleasedBy.has(body.to));
+        if (!isLost || change === time.losses.get(event.node)) return undefined;
+        time.losses.set(event.node, change);
         return progress(this.#recoveryMicros);
       }
+      case 'claim.release-fail':
+        return void time.unreleasedBy.add(event.node);
       case 'migrate.prepare':
         time.target = { node: body.to, hasExited: false };
         return undefined;
@@ -228,6 +240,7 @@ export const callsTakeTheirTime: Invariant<AnyBody> = {
       'invoke.end',
     ] as const),
     'forward',
+    'claim.release-fail',
     'operation.interrupt',
     'request.duplicate',
     'migrate.prepare',

@@ -1,6 +1,7 @@
 /**
  * A caller that is overtaken again and again only looks slow to all other invariants. Calls that arrive before their actor is active may take
- * a detour over other nodes, and a repeated one joins its first copy. So only the others have a place in line.
+ * a detour over other nodes, and a repeated one joins its first copy. Of those that arrive during its deactivation, it serves only the ones
+ * that block its hook. So only the others have a place in line.
  */
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import type { TraceEvent } from '../../src/core/trace.js';
@@ -12,6 +13,7 @@ interface Mailbox {
   readonly waiting: Map<string, number>;
   /** Between two runs of an unfinished operation, reads may go first. */
   isPausing?: true;
+  isClosed?: true;
   /** The call that started last. */
   last?: { readonly request: string; readonly accepted: number; readonly started: TraceEvent };
 }
@@ -22,6 +24,7 @@ export const callsAreNotOvertaken: CountingInvariant<EventBody> = {
   kind: 'always',
   eventTypes: [
     'activate.done',
+    'deactivate.start',
     'request.accept',
     'request.duplicate',
     'request.answer',
@@ -40,7 +43,8 @@ export const callsAreNotOvertaken: CountingInvariant<EventBody> = {
         const mailbox = mailboxes.get(key);
         if (mailbox === undefined) return undefined;
         const { waiting, last } = mailbox;
-        if (body.type === 'request.accept') waiting.set(body.request, event.index);
+        if (body.type === 'deactivate.start') mailbox.isClosed = true;
+        if (body.type === 'request.accept' && !mailbox.isClosed) waiting.set(body.request, event.index);
         if (body.type === 'request.duplicate' || body.type === 'request.answer') waiting.delete(body.request);
         if (body.type === 'operation.resume') waiting.delete(body.request);
         if (body.type === 'operation.interrupt') mailbox.isPausing = true;

@@ -19,6 +19,14 @@ const withdrawn = [
   ['n2', { type: 'commit.done', actor: 'account:a', token: 1, commit: 'c' }],
 ];
 const cycle = ['n1', { type: 'call.end', actor, request: 'pay/1', outcome: 'transaction-conflict' }];
+const givenWay = [
+  load(1),
+  start('cancel'),
+  ['n1', { type: 'call.start', actor, request: 'cancel/0', target: 'account:b' }],
+  cycle,
+  end('transaction-conflict', { request: 'cancel' }),
+  ['n1', { type: 'operation.interrupt', actor, request: 'cancel' }],
+];
 
 test.each([
   ['it returns', [...withdrawn, commit('pay'), end('ok'), ...other()]],
@@ -28,6 +36,7 @@ test.each([
   ['its node has died during its commit', [...withdrawn, commit('pay'), load(2), ...other(2)]],
   ['it has stalled', [...withdrawn, end('timeout'), about('operation.stall'), ...other()]],
   ['it has given way in a cycle', [...withdrawn, cycle, end('transaction-conflict'), about('operation.interrupt'), ...other()]],
+  ['it was let through in a cycle', [...givenWay, ...withdrawn.slice(1), end('timeout'), about('operation.interrupt'), ...other()]],
 ])('another operation may commit after one with a call if %s', (_, events) => {
   expect(judge(events)).toBe('accepted');
 });

@@ -23,6 +23,8 @@ interface Operation {
   hasEffect: boolean;
   /** Its code has returned or thrown, or it has stalled. */
   mayHaveEnded: boolean;
+  /** It has given way in a cycle of calls, or was let through by one that has. */
+  isInCycle?: true;
 }
 
 interface Actor {
@@ -75,8 +77,7 @@ class Operations implements Projection<Type> {
       case 'record.start':
         return this.#tookEffect(this.#begun(actor, body.actor));
       case 'call.end':
-        if (body.outcome === 'transaction-conflict')
-          for (const operation of actor.operations.values()) this.#see(operation, step('GiveWay'));
+        if (body.outcome === 'transaction-conflict') for (const operation of actor.operations.values()) this.#giveWay(operation);
         return;
       case 'commit.start':
         return this.#commits(actor, body, named);
@@ -115,8 +116,14 @@ class Operations implements Projection<Type> {
     return getOrInsert(operations, running, () => {
       const operation = { instance: `operation ${++this.#count}, ${running} of ${key}`, hasEffect: false, mayHaveEnded: false };
       this.#see(operation, step('Start'));
+      if ([...operations.values()].some((other) => other.isInCycle && !other.mayHaveEnded)) this.#giveWay(operation);
       return operation;
     });
+  }
+
+  #giveWay(operation: Operation): void {
+    operation.isInCycle = true;
+    this.#see(operation, step('GiveWay'));
   }
 
   #tookEffect(operation: Operation | undefined): void {

@@ -7,6 +7,8 @@ import type { Figures } from '../../../src/core/measurement.js';
 import type { Database, Micros, NodeId } from '../../../src/core/ports.js';
 import type { Stage } from '../../../src/core/scenario.js';
 import { SECOND } from '../../../src/core/time.js';
+import { REAL_CAPACITIES } from '../../../src/kelpie/settings/capacities.js';
+import { capacitiesOf } from '../builders/capacity-knobs.js';
 import type { ClientContext } from '../builders/kelpie-system.js';
 import { AgentClient } from '../workloads/agent-client.js';
 import { numbered } from '../workloads/draw-operations.js';
@@ -43,10 +45,13 @@ export function clusterProbe(stage: Stage<unknown>): ClusterProbe | undefined {
 class ClusterProbe {
   readonly #calls: Probe;
   readonly #message: Probe;
+  /** A node that has forgotten a sender treats every call as a repeat for an hour, which costs transactions. */
+  readonly #mayForget: boolean;
   #transactions = 0;
   #requests = 0;
 
   constructor(stage: Stage<unknown>) {
+    this.#mayForget = capacitiesOf(stage.knobs).forgottenSenders < REAL_CAPACITIES.forgottenSenders;
     this.#calls = new Probe(CALLS, stage);
     this.#message = new Probe(MESSAGE, stage);
   }
@@ -94,7 +99,8 @@ class ClusterProbe {
         await callMeter(context, tally, { ...target, operation: at % 2 === 0 ? 'add' : 'get' });
       }),
     );
-    return { ...tally.figures(), micros: tally.longestMicros, transactions: this.#transactions - transactionsBefore };
+    const transactions = this.#transactions - transactionsBefore;
+    return { ...tally.figures(), micros: tally.longestMicros, ...(!this.#mayForget && { transactions }) };
   }
 
   async #send(context: ClientContext): Promise<Figures> {
