@@ -2,20 +2,22 @@
 import { expect, test } from 'vitest';
 import { draw, faults, simulate, simulation } from '../../runner/entries/index.js';
 import { CONSENSUS } from './consensus.js';
+import { OPTIONS } from './system.js';
 
-/** The number of failures in the seeds that rotate isolations. It stops at the first. */
-async function failures(system, hasBug: boolean, seeds: number): Promise<number> {
-  const scenario = simulation(system.name, { faults: 'swarm' }, system.program(hasBug));
+/** The verdict of the first failing seed among those that rotate isolations. */
+async function verdictOf(system, hasBug: boolean, seeds: number): Promise<string> {
+  const scenario = simulation(system.name, OPTIONS, system.program(hasBug));
   await scenario.prepare?.();
   for (let seed = 0; seed < seeds; seed++) {
     const drawn = draw(seed, scenario, { faults });
     if (!drawn.faults.some(({ params }) => params['rotates'] === 1)) continue;
-    if ((await simulate(drawn, { scenario, faults })).run.verdict !== 'pass') return 1;
+    const { run } = await simulate(drawn, { scenario, faults });
+    if (run.verdict !== 'pass') return run.verdict;
   }
-  return 0;
+  return 'pass';
 }
 
 test.each(CONSENSUS)('rotating isolations find $name, and nothing in the repaired Raft', async (system) => {
-  expect(await failures(system, true, 1_000)).toBe(1);
-  expect(await failures(system, false, 50)).toBe(0);
+  expect(await verdictOf(system, true, 1_000)).toBe('violation');
+  expect(await verdictOf(system, false, 50)).toBe('pass');
 });

@@ -9,7 +9,7 @@ import { median, processorMs } from '../bench.js';
 import { CLASSIC } from './classic.js';
 import { CONSENSUS } from './consensus.js';
 import { HELD_OUT } from './held-out.js';
-import type { System } from './system.js';
+import { OPTIONS, type System } from './system.js';
 
 const FIRST_SEEDS = [0, 100_000, 200_000, 300_000, 400_000];
 const SEEDS_MAX = 200;
@@ -19,7 +19,7 @@ const [ROUND_SEEDS, COST_SEEDS] = [50, 300];
 const AT_TIMES = faults.filter(({ id }) => id !== rareSteps.id);
 
 async function prepared(system: System, hasBug: boolean): Promise<Simulation> {
-  const scenario = simulation(system.name, { faults: 'swarm' }, system.program(hasBug));
+  const scenario = simulation(system.name, OPTIONS, system.program(hasBug));
   await scenario.prepare?.();
   return scenario;
 }

@@ -10,6 +10,9 @@ export interface System {
   program(hasBug: boolean): SimulationProgram;
 }
 
+/** The systems end on an error of their disk, and rely on a restart. */
+export const OPTIONS = { faults: 'swarm', failsOnCrash: false } as const;
+
 export const SUPERVISED = { restart: 'on-failure' } as const;
 /** For stores that keep their data in variables of the simulation, and so must not crash. */
 export const OUTSIDE = { outside: true } as const;
