@@ -95,14 +95,14 @@ function faultsPage(): string {
   ].join('\n');
 }
 
-/** The entries of the package, each with its declaration file. @param root of the repository */
+/** The entries of the package that export something, each with its declaration file. @param root of the repository */
 export function entriesOf(root: string): readonly { readonly specifier: string; readonly declarations: string }[] {
   const { name, exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
     readonly name: string;
     readonly exports: Readonly<Record<string, { readonly types?: string }>>;
   };
   return Object.entries(exports).flatMap(([path, { types }]) =>
-    types === undefined ? [] : [{ specifier: name + path.slice(1), declarations: join(root, types) }],
+    types === undefined || path.endsWith('/register') ? [] : [{ specifier: name + path.slice(1), declarations: join(root, types) }],
   );
 }
 

@@ -38,7 +38,12 @@ export type RepeatEvent =
   /** The actor turns back this waiting call, since its own operation waits for `caller`. */
   | { readonly type: 'call.cycle'; readonly actor: string; readonly request: string; readonly caller: string };
 
-export const MISMATCH_REMEDY = 'make the same calls in every run, and get values from outside of Kelpie through ctx.record';
+export const MISMATCH_REMEDY = [
+  'make the same calls in every run, and get values from outside of Kelpie through ctx.record',
+  'do the same for a timer in a parallel branch, and for state that a cycle of calls may change',
+  'use ctx.wallMicros() if only some runs read Date',
+  'under startNode, run node --import kelpie-dst/kelpie/register for libraries such as uuid',
+].join('; ');
 
 export function mismatchText({ actor, target, operation, how }: CallMismatch): string {
   const call = `${operation} of ${target}`;

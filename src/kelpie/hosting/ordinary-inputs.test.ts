@@ -1,6 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
+import { RealRandom } from '../../real/random.js';
+import { RunInputs } from '../repeats/recorded-inputs.js';
+import { seededRandom } from '../repeats/seeded-random.js';
 import { replaceOrdinaryInputs } from './ordinary-inputs.js';
 
 const inputScope = replaceOrdinaryInputs();
@@ -16,7 +19,7 @@ test('code of an operation gets its time and randomness from the inputs, also af
 
 test('each value is taken once, even after a second replacement', () => {
   const sources = [];
-  replaceOrdinaryInputs().run((source, take) => sources.push(source) && take(), all);
+  replaceOrdinaryInputs().run((source, take) => sources.push(source) && take(new RealRandom()), all);
   expect(sources).toEqual([...Array(4).fill('Date.now'), 'Math.random', 'randomUUID', 'randomUUID']);
 });
 
@@ -33,4 +36,28 @@ test('other code sees no change', async () => {
     true,
     true,
   ]);
+});
+
+test('a seed determines well-formed values, which later releases must keep', () => {
+  const draw = (seed) =>
+    inputScope.run(
+      (_, take) => take(seededRandom(seed)),
+      () => [randomUUID(), Math.random()],
+    );
+  expect(draw('a')).toEqual(['e7fc2e46-e57d-4c98-ba83-1fc3b6285c63', 0.8806490404375777]);
+  expect(draw('b')[0]).toMatch(/^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/);
+});
+
+test.each([
+  ['randomUUID', () => randomUUID()],
+  ['Math.random', () => Math.random()],
+  ['Date.now', () => Date.now()],
+])('a repeat gets the same 20,000 values of %s', (_, draw) => {
+  const run = (stored) => {
+    const inputs = new RunInputs(new RealRandom(), { entries: [{ inputs: stored }] }, 1);
+    const values = inputScope.run(inputs.next.bind(inputs), () => Array.from({ length: 20_000 }, draw));
+    return { last: values.at(-1), stored: inputs.before(0) };
+  };
+  const first = run();
+  expect(run(first.stored)).toEqual(first);
 });

@@ -65,7 +65,7 @@ export class RunCalls {
     this.#order = new CallOrder(runtime.platform.clock, journal.entries.slice(0, this.#bound));
     // A record that has thrown must get the same idempotency key, and a hook that has given way must send the same arguments.
     const lastRecord = journal.entries.findLastIndex((entry) => options.kind === 'hook' || journal.isRecord(entry));
-    this.inputs = new RunInputs(journal, Math.max(this.#bound, lastRecord + 1));
+    this.inputs = new RunInputs(runtime.platform.random, journal, Math.max(this.#bound, lastRecord + 1));
   }
 
   /** Makes the next call of the run through `send`, or responds from the journal. Errors: any `KelpieError`. */

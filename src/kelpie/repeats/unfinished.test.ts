@@ -280,6 +280,25 @@ describe('the inputs of a repeat', () => {
     expect(await stamped(stamp)).toEqual([-30, 30]);
   });
 
+  test('are the same after 20,000 random values', async () => {
+    const last = (ctx) => Array.from({ length: 20_000 }, () => ctx.random.int(2 ** 50)).at(-1);
+    expect(await stamped((ctx, _, send) => send([last(ctx), ctx.wallMicros()]))).toEqual([-30, 30]);
+  });
+
+  test('keep their order in parallel branches that wait in records', async () => {
+    let sleep;
+    const services = () => [
+      new Reminders(),
+      { name: 'clock', start: ({ runtime }) => void (sleep = (micros) => runtime.platform.clock.sleep(micros)) },
+    ];
+    const stamp = async (ctx, runs, send) => {
+      const branch = (nth) => ctx.record('pause', () => sleep((runs === 1 ? nth : 4 - nth) * 20_000)).then(() => pay(ctx, 'log', nth));
+      await Promise.all([1, 2, 3].map(branch));
+      await send(null);
+    };
+    expect(await stamped(stamp, { services })).toEqual([-30, 30]);
+  });
+
   test('are the same for code that runs beside a record', async () => {
     const stamp = async (ctx, _, send) => {
       let begin;
