@@ -17,6 +17,8 @@ export interface Task {
   readonly deadlineMicros: Micros;
   /** It stores the state only if it changes it. Otherwise an `onDeactivate` that reads would bring a deleted actor back. */
   readonly storesOnlyChanges?: true;
+  /** It ends with `would-write` before any effect. It may still store its outcome, unless its call has `onlyReads` too. */
+  readonly onlyReads?: boolean;
   /** It is `onActivate`. */
   readonly activates?: true;
   readonly code: (ctx: ActorContext<unknown>, journal: StoredJournal) => unknown;
@@ -30,7 +32,7 @@ export type Execution =
   | { readonly kind: 'done'; readonly result: Json; readonly commit: string | null; readonly durable: boolean; readonly isRead?: true }
   /** `fate` is present if it may have had an effect. */
   | { readonly kind: 'failed'; readonly error: KelpieError; readonly remains?: Remains | undefined; readonly fate?: Fate }
-  /** A call with `onlyReads` was about to have an effect, and was rolled back. */
+  /** A task with `onlyReads` was about to have an effect, and was rolled back. */
   | { readonly kind: 'would-write' }
   /** The activation ended first and nothing was written. `called`: the actor's code had called other actors. */
   | { readonly kind: 'ended'; readonly called: boolean };

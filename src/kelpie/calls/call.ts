@@ -51,7 +51,7 @@ export interface Call {
   readonly callerRequest?: RequestId;
   /** The sender has no journal of it, so the actor refuses it if it would have an effect. It has no stored outcome. */
   readonly onlyReads?: true;
-  /** It runs no code for the caller. `wake` only activates the actor. The others concern the stalled request that the payload names. */
+  /** It runs no code, and concerns the request that the payload names. `wake` activates the actor, and returns the request's lasting error or null. */
   readonly order?: Order;
 }
 

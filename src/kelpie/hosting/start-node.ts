@@ -30,7 +30,7 @@ export interface RunningNode extends Calls {
   readonly name: NodeId;
   /** Where the other nodes and clients reach it. */
   readonly address: PeerAddress;
-  /** The operations that have had effects and that Kelpie no longer retries. */
+  /** The operations that have had effects and that Kelpie cannot finish. */
   readonly stalled: StalledOperations;
   /** Resolves when the node has stopped and closed everything, even when no member let it into the cluster (`not-admitted`). */
   readonly ended: Promise<NodeEnd>;

@@ -55,6 +55,7 @@ export async function serveReminder(
         throw new KelpieError('invalid-argument', `${actor.key} cannot serve reminder ${name}: its type has no onReminder`);
       }
       const reminder = (await remindersOf(ctx).take(due)) ?? detachedIn(journal);
+      if (journal.isDropped) return;
       if (reminder === undefined) {
         // A hook or a call in a cycle may have changed the reminder between two runs. This run then stalls.
         journal.details = { ...journal.details, isCancelled: true };

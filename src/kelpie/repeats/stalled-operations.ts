@@ -1,9 +1,11 @@
-/** What an operator can do about operations that Kelpie no longer retries. */
+/** What an operator can do about operations that Kelpie cannot finish. */
+import type { Micros } from '../../core/ports.js';
 import type { NodeAccess } from '../node-service.js';
 import { nextKey } from '../storage/keys.js';
 import { inTransaction, readRange } from '../storage/store.js';
 import { KelpieError } from '../values/errors.js';
 import { parseActorKey, requestId } from '../values/ids.js';
+import { dropUnowned } from './failing-operations.js';
 import { actorIn, decodeUnfinished, type StalledOperation, type StalledRecord, unfinishedKeys } from './unfinished-records.js';
 
 /** Names a stalled operation. An item of `list` is one. */
@@ -20,6 +22,7 @@ export interface StalledOperations {
 }
 
 const PAGE = 100;
+const COUNT_WAIT_MICROS: Micros = 1_000_000;
 
 export function stalledOperations({ runtime, dispatcher }: Pick<NodeAccess, 'runtime' | 'dispatcher'>): StalledOperations {
   const order = async (kind: 'retry' | 'drop', { actor, request }: StalledName): Promise<void> => {
@@ -34,11 +37,36 @@ export function stalledOperations({ runtime, dispatcher }: Pick<NodeAccess, 'run
         readRange(read.snapshot, from, end, PAGE),
       );
       return items.map((item) => {
-        const { request, operation, error, effects, effectCount, stalledMicros } = decodeUnfinished<StalledRecord>(item);
-        return { actor: actorIn(item.key).key, request, operation, error, effects, effectCount, stalledMicros };
+        const { request, operation, error, effects, effectCount, stalledMicros, isRetried } = decodeUnfinished<StalledRecord>(item);
+        return {
+          actor: actorIn(item.key).key,
+          request,
+          operation,
+          error,
+          effects,
+          effectCount,
+          stalledMicros,
+          ...(isRetried && { isRetried }),
+        };
       });
     },
     retry: (operation) => order('retry', operation),
-    drop: (operation) => order('drop', operation),
+    async drop(operation) {
+      if (!(await dropUnowned(runtime, parseActorKey(operation.actor), requestId(operation.request)))) await order('drop', operation);
+    },
   };
+}
+
+/** The length of the first page. It is NaN if the database does not respond promptly, so that the other metrics do not wait. */
+export function countStalled(access: Pick<NodeAccess, 'runtime' | 'dispatcher'>): Promise<number> {
+  return new Promise((resolve) => {
+    const timer = access.runtime.platform.clock.after(COUNT_WAIT_MICROS, () => resolve(Number.NaN));
+    void stalledOperations(access)
+      .list()
+      .then(
+        ({ length }) => resolve(length),
+        () => resolve(Number.NaN),
+      )
+      .finally(() => timer.cancel());
+  });
 }

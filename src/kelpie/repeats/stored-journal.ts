@@ -205,12 +205,12 @@ export class StoredJournal {
 
   /** A journal that binds no repeat is deleted. `error` is what the code has thrown. */
   end(error?: KelpieError): Promise<void> {
-    this.#stall = error !== undefined && this.isOfDelivery && this.hasEffect ? this.#stallAfter(error) : undefined;
+    this.#stall = error !== undefined && this.isOfDelivery && this.hasEffect ? stallOf(this.#runtime, this.#entries, error) : undefined;
     return this.#enter(this.#entries.some((entry) => binds(entry) || entry.undone !== undefined) ? 'ended' : 'absent');
   }
 
   drop(): Promise<void> {
-    this.isDropped = !this.isOfDelivery;
+    this.isDropped = true;
     return this.end();
   }
 
@@ -220,23 +220,11 @@ export class StoredJournal {
   }
 
   async stall(error: KelpieError): Promise<Stall> {
-    const stall = this.#stallAfter(error);
+    const stall = stallOf(this.#runtime, this.#entries, error);
     this.#stall = stall;
     this.#storedState = undefined;
     await this.#enter('stalled');
     return stall;
-  }
-
-  #stallAfter({ code, message }: KelpieError): Stall {
-    const effects = this.#entries.filter(hasEffect);
-    return {
-      error: { code, message: message.slice(0, LISTED_ERROR_LENGTH_MAX) },
-      effects: effects
-        .slice(0, LISTED_EFFECTS_MAX)
-        .map(({ target, operation, result }) => ({ actor: target, operation, isCertain: result !== undefined })),
-      effectCount: effects.length,
-      stalledMicros: this.#runtime.platform.clock.wallMicros(),
-    };
   }
 
   /** The end of the operation could not be stored, so it is still unfinished. */
@@ -296,10 +284,8 @@ export class StoredJournal {
   }
 
   #header(call: Call, entries: number, state: JournalState): JournalHeader {
-    const { config, clusterClock } = this.#runtime;
-    const keptMicros = state === 'ended' ? KEPT_FACTOR * config.outcomeKeptMicros : Number.MAX_SAFE_INTEGER;
     const ifCancelled = state === 'ended' && this.#stall !== undefined ? { ...recordOf(call), ...this.details, ...this.#stall } : undefined;
-    return { entries, keptMicros, stamp: clusterClock.stamp(), state, ifCancelled, ...(this.isDropped && { isDropped: true }) };
+    return { ...journalHeader(this.#runtime, entries, state), ifCancelled, ...(this.isDropped && { isDropped: true }) };
   }
 
   #writeState(transaction: Transaction, call: Call, state: JournalState): void {
@@ -322,8 +308,25 @@ export class StoredJournal {
   }
 }
 
+export function journalHeader({ config, clusterClock }: Runtime, entries: number, state: JournalState): JournalHeader {
+  const keptMicros = state === 'ended' ? KEPT_FACTOR * config.outcomeKeptMicros : Number.MAX_SAFE_INTEGER;
+  return { entries, keptMicros, stamp: clusterClock.stamp(), state };
+}
+
+export function stallOf({ platform }: Runtime, entries: readonly JournalEntry[], { code, message }: Stall['error']): Stall {
+  const effects = entries.filter(hasEffect);
+  return {
+    error: { code, message: message.slice(0, LISTED_ERROR_LENGTH_MAX) },
+    effects: effects
+      .slice(0, LISTED_EFFECTS_MAX)
+      .map(({ target, operation, result }) => ({ actor: target, operation, isCertain: result !== undefined })),
+    effectCount: effects.length,
+    stalledMicros: platform.clock.wallMicros(),
+  };
+}
+
 /** The keys outside of the journal that show its state. */
-function markersOf(call: Call): readonly [unfinished: Bytes, stalled: Bytes, ...pins: Bytes[]] {
+export function markersOf(call: Call): readonly [unfinished: Bytes, stalled: Bytes, ...pins: Bytes[]] {
   const { actor, request } = call;
   const dueTime = dueTimeOf(call);
   const pins = dueTime === undefined ? [] : [repeatKeys.pin(dueTime, actor.key, request)];

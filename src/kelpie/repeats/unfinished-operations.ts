@@ -84,9 +84,17 @@ export class UnfinishedOperations {
     }
   }
 
-  /** Runs a stalled operation again. Errors: `not-found`, and those of `adopt`. */
+  /** The error of an operation that has failed twice at the same step. */
+  lastingError(request: RequestId): KelpieError | undefined {
+    const operation = this.#operations.get(request);
+    return operation !== undefined && operation.failures > 1 ? operation.error : undefined;
+  }
+
+  /** Runs a stalled operation again, or ends the pause of an unfinished one. Errors: `not-found`, and those of `adopt`. */
   async retry(request: RequestId): Promise<void> {
-    await this.#reopen(await this.#loadStalled(request));
+    const operation = this.#operations.get(request);
+    if (operation === undefined) await this.#reopen(await this.#loadStalled(request));
+    else this.#operations.set(request, { ...operation, nextMicros: this.#runtime.platform.clock.monotonicMicros() });
   }
 
   /** Ends a stalled or unfinished operation as it is. Errors: `not-found`, and those of `adopt`. */

@@ -11,7 +11,7 @@ import { type KeySpan, span, unfinishedPrefixes } from '../storage/keys.js';
 import { decodeRecord } from '../storage/sealed.js';
 import { readRange } from '../storage/store.js';
 import type { KelpieErrorCode } from '../values/errors.js';
-import { type ActorKey, type ActorRef, parseActorKey, type RequestId } from '../values/ids.js';
+import { type ActorKey, type ActorRef, parseActorKey, type RequestId, requestId } from '../values/ids.js';
 import { fromUtf8, utf8 } from '../values/json.js';
 
 /** A reminder with its payload as stored text. */
@@ -52,13 +52,15 @@ export interface Stall {
   /** The first 50 effects, in their order. */
   readonly effects: readonly Effect[];
   readonly effectCount: number;
-  /** Unix time, by the wall clock of the node that gave up. */
+  /** Unix time, by the wall clock of the node that last found this error. */
   readonly stalledMicros: Micros;
+  /** Kelpie still tries to finish it, and has failed for half a minute. Its actor is blocked, or cannot be activated. */
+  readonly isRetried?: true;
 }
 
 export type StalledRecord = UnfinishedRecord & Stall;
 
-/** An operation that has had effects, and that Kelpie no longer retries. */
+/** An operation that has had effects, and that Kelpie cannot finish. */
 export interface StalledOperation extends Stall {
   readonly actor: string;
   readonly request: string;
@@ -81,6 +83,9 @@ export const unfinishedKeys = {
 
 /** Errors: `invalid-argument` for a damaged key. */
 export const actorIn = (key: Bytes): ActorRef => parseActorKey(fromUtf8(key).split('/')[2]);
+
+/** Errors: `invalid-argument` for a damaged key. */
+export const requestIn = (key: Bytes): RequestId => requestId(fromUtf8(key).split('/').slice(3).join('/'));
 
 /** Errors: `corrupted`. */
 export const decodeUnfinished = <T extends UnfinishedRecord>({ key, value }: KeyValue): T =>

@@ -184,7 +184,7 @@ describe('an interrupted operation', () => {
     expect(eventsOf(eventLog, 'operation.resume')).toHaveLength(1);
   });
 
-  test('keeps the calls that wait for it in their order, reads with an id among them', async () => {
+  test('keeps the writes that wait for it in their order', async () => {
     let failures = 0;
     const { result } = await bank({
       operations: { work: (ctx) => ctx.record('charge', () => (++failures < 6 ? Promise.reject(new Error('down')) : null)) },
@@ -198,7 +198,26 @@ describe('an interrupted operation', () => {
         return (await Promise.all(calls)).map(({ result }) => result);
       },
     });
-    expect(result).toEqual([0, 1, 2, 2]);
+    expect(result).toEqual([0, 1, 2, 0]);
+  });
+
+  test('lets a read with an id pass, also through another actor, and stores its result', async () => {
+    let isDown = true;
+    const { result } = await bank({
+      operations: {
+        work: async (ctx) => (ctx.state.n = await ctx.record('charge', () => (isDown ? Promise.reject(new Error('down')) : 7))),
+        via: (ctx) => ctx.call(labActor('teller'), 'get', null),
+      },
+      async script({ call, sleep, balances }) {
+        await call('teller', 'work');
+        const read = async (id, operation) => (await call(id, operation, null, { ...KEY, deadlineMicros: 2 * SECOND })).result;
+        const during = [await read('teller', 'get'), await read('reader', 'via'), await read('reader', 'via')];
+        isDown = false;
+        await sleep(20 * SECOND);
+        return [during, await read('teller', 'get'), await balances('teller')];
+      },
+    });
+    expect(result).toEqual([[0, 0, 0], 0, [7]]);
   });
 
   test('puts a call that turns out to write back in its place', async () => {
@@ -418,6 +437,62 @@ describe('an operation that can only fail again', { tags: 'slow' }, () => {
     expect(result).toEqual([expect.stringMatching(/behind the unfinished work with request key: .*down/), 'ok']);
   });
 
+  test.each(['ends', 'is dropped'])('is listed while it is retried, until it %s', async (end) => {
+    let isDown = true;
+    const work = (ctx) => pay(ctx, 'ann', -30).then(() => ctx.record('charge', () => (isDown ? Promise.reject(new Error('down')) : 1)));
+    const { result } = await bank({
+      operations: { work },
+      async script({ call, stalled, sleep }) {
+        await call('teller', 'work', null, KEY);
+        await sleep(10 * SECOND);
+        const early = await stalled.list();
+        await sleep(40 * SECOND);
+        const listed = await stalled.list();
+        isDown = false;
+        await stalled[end === 'ends' ? 'retry' : 'drop'](listed[0]);
+        await sleep(SECOND);
+        return { listed, others: [early, await stalled.list(), outcomeOf(await call('teller', 'work', null, KEY))] };
+      },
+    });
+    const error = { code: 'actor-error', message: expect.stringContaining('down') };
+    expect(result.listed).toMatchObject([{ actor: 'lab:teller', request: 'key', error, effectCount: 2, isRetried: true }]);
+    expect(result.others).toEqual([[], [], end === 'ends' ? 'ok' : 'unknown actor-error']);
+  });
+
+  test.each([
+    ['a call', 'repaired', [-30, 30]],
+    ['a call', 'dropped', [-30, 0]],
+    ['a reminder', 'repaired', [-30, 30]],
+    ['a reminder', 'dropped', [-30, 0]],
+  ])('is listed if it is %s whose actor cannot be activated, and can be %s', async (kind, remedy, expected) => {
+    let isBroken = false;
+    const transfer = interruptedTransfer();
+    const { result } = await bank({
+      operations: { transfer, start: (ctx) => ctx.reminders.set('rent', { afterMicros: 0 }), list: (ctx) => ctx.reminders.list() },
+      hooks: {
+        onActivate: (ctx) => (isBroken && ctx.actor.id === 'teller' ? Promise.reject(new Error('bad hook')) : undefined),
+        onReminder: (ctx) => transfer(ctx, 30),
+      },
+      async script({ call, until, eventLog, world, stalled, sleep, balances }) {
+        const first = call('teller', kind === 'a call' ? 'transfer' : 'start', 30, { ...KEY, deadlineMicros: SECOND });
+        await until(() => eventsOf(eventLog, 'call.end').length > 0);
+        isBroken = true;
+        world.kill('n1');
+        await first;
+        world.restart('n1');
+        await sleep(60 * SECOND);
+        const listed = await stalled.list();
+        const dropError = remedy === 'dropped' ? await stalled.drop(listed[0]) : undefined;
+        isBroken = false;
+        await sleep(60 * SECOND);
+        if (kind === 'a call') await call('teller', 'transfer', 30, KEY);
+        return { listed, after: [dropError, await balances('ann', 'ben'), await stalled.list(), (await call('teller', 'list')).result] };
+      },
+    });
+    expect(result.listed).toMatchObject([{ actor: 'lab:teller', error: { message: expect.stringContaining('bad hook') }, effectCount: 1 }]);
+    expect(result.after).toEqual([undefined, expected, [], []]);
+  });
+
   test.each([
     ['cancelled', (ctx) => ctx.reminders.cancel('rent'), []],
     ['replaced', (ctx) => ctx.reminders.set('rent', { afterMicros: 3_600 * SECOND }), [null]],
@@ -587,6 +662,45 @@ test.each(['pay', 'get'])('many opposite operations whose first call is %s, and 
     },
   });
   expect(result.map(outcomeOf)).toEqual(Array(20).fill('ok'));
+});
+
+test.each(['get', 'add'])(
+  'an operation finishes although the onActivate of the actor that it calls waits for its %s',
+  async (operation) => {
+    const { result } = await bank({
+      nodes: 2,
+      config: { placement: 'round-robin', invocationMicros: 60 * SECOND },
+      operations: { transfer: (ctx) => pay(ctx, 'ann', -30).then(() => pay(ctx, 'ben', 30)) },
+      hooks: { onActivate: (ctx) => (ctx.actor.id === 'ben' ? ctx.call(labActor('teller'), operation, null) : undefined) },
+      script: async ({ call, balances }) => [
+        outcomeOf(await call('teller', 'transfer', null, { deadlineMicros: 10 * SECOND })),
+        await balances('ann', 'ben', 'teller'),
+      ],
+    });
+    expect(result).toEqual(['ok', [-30, 30, operation === 'add' ? 1 : 0]]);
+  },
+);
+
+test.each([
+  ['is retried if the code ignores its promise', () => undefined, ['unknown actor-error', 2]],
+  ['is retried if it has failed before the code returns', (_, ctx) => pay(ctx, 'ann', 1), ['unknown actor-error', 2]],
+  ['stays failed if the code has a handler for it', (promise) => void promise.catch(() => null), ['ok', 1]],
+])('a record that is not awaited and throws %s', async (_, use, expected) => {
+  let mails = 0;
+  const mail = () => (++mails === 1 ? Promise.reject(new Error('down')) : null);
+  async function work(ctx) {
+    await use(ctx.record('mail', mail), ctx);
+    ctx.state.n += 1;
+  }
+  const { result } = await bank({
+    operations: { work },
+    async script({ call, sleep, balances }) {
+      const first = await call('teller', 'work');
+      await sleep(5 * SECOND);
+      return [outcomeOf(first), mails, ...(await balances('teller'))];
+    },
+  });
+  expect(result).toEqual([...expected, 1]);
 });
 
 test('an operation that gets further in each run does not stall', async () => {

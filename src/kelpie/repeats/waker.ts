@@ -1,6 +1,6 @@
 /**
  * Activates the actors that have unfinished operations, so that these end even if nobody calls. The node that looks for due reminders does this
- * too. Most operations end between two looks, and need nothing.
+ * too. Most operations end between two looks, and need nothing. One that keeps failing is listed for the operator.
  */
 import type { Bytes, Micros } from '../../core/ports.js';
 import { batchSize } from '../buggify.js';
@@ -8,20 +8,24 @@ import type { NodeAccess } from '../node-service.js';
 import { growingPauseMicros } from '../primitives/retry.js';
 import { nextKey } from '../storage/keys.js';
 import { inTransaction, readRange } from '../storage/store.js';
-import { KelpieError } from '../values/errors.js';
-import type { ActorRef } from '../values/ids.js';
+import { KelpieError, type KelpieErrorData } from '../values/errors.js';
 import { fromUtf8 } from '../values/json.js';
-import { actorIn, unfinishedKeys } from './unfinished-records.js';
+import { listFailing } from './failing-operations.js';
+import { actorIn, requestIn, unfinishedKeys } from './unfinished-records.js';
 
 /** Between two wakes for one operation. Its actor may be running it, or may have lost its node again. */
 const PAUSE = { min: 1_000_000, max: 10_000_000 } as const;
 /** All wakes together take at most this part of the calls that the node may have open. */
 const MAILBOX_PART = 4;
+/** Longer than a takeover from a dead node takes under the default settings. */
+const LISTED_AFTER_MICROS: Micros = 30_000_000;
 
 interface Seen {
   wakes: number;
   /** When its actor may be woken next; infinite during a wake. */
   nextMicros: Micros;
+  /** Since then, each wake has failed or has found the operation failing. */
+  failingMicros?: Micros | undefined;
 }
 
 export class Waker {
@@ -54,27 +58,33 @@ export class Waker {
     this.#seen = new Map();
   }
 
-  async #wake({ runtime, dispatcher }: NodeAccess, key: Bytes, seen: Seen): Promise<void> {
-    const { emitter, platform } = runtime;
+  async #wake(access: NodeAccess, key: Bytes, seen: Seen): Promise<void> {
+    const { emitter, platform } = access.runtime;
     seen.nextMicros = Number.POSITIVE_INFINITY;
-    let actor: ActorRef;
-    try {
-      actor = actorIn(key);
-    } catch (error) {
-      return emitter.workFailed('wake', KelpieError.from(error));
-    }
     this.#open += 1;
-    const answer = await dispatcher.order(actor, 'wake', null);
+    await wake(access, key, seen).catch((error: unknown) => emitter.workFailed('wake', KelpieError.from(error)));
     this.#open -= 1;
-    // The first ones fail until the lease of a dead owner has ended.
-    if (!answer.ok && seen.wakes > 0) {
-      const { code, message } = answer.error;
-      emitter.workFailed(
-        'wake',
-        { code, message: `${actor.key} has a half-done operation, and cannot continue it: ${message}` },
-        actor.key,
-      );
-    }
     seen.nextMicros = platform.clock.monotonicMicros() + growingPauseMicros(seen.wakes++, PAUSE, platform.random);
   }
+}
+
+/** Errors: `invalid-argument` for a damaged key, and those of `listFailing`. */
+async function wake({ runtime, dispatcher }: NodeAccess, key: Bytes, seen: Seen): Promise<void> {
+  const { emitter, platform } = runtime;
+  const actor = actorIn(key);
+  const request = requestIn(key);
+  const startMicros = platform.clock.monotonicMicros();
+  const answer = await dispatcher.order(actor, 'wake', request);
+  // The first ones fail until the lease of a dead owner has ended.
+  if (!answer.ok && seen.wakes > 0) {
+    const { code, message } = answer.error;
+    emitter.workFailed('wake', { code, message: `${actor.key} has a half-done operation, and cannot continue it: ${message}` }, actor.key);
+  }
+  const error = answer.ok ? (answer.result as KelpieErrorData | null) : answer.error;
+  if (error === null) {
+    seen.failingMicros = undefined;
+    return;
+  }
+  seen.failingMicros ??= startMicros;
+  if (platform.clock.monotonicMicros() - seen.failingMicros >= LISTED_AFTER_MICROS) await listFailing(runtime, actor, request, error);
 }

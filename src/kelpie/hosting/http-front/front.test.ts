@@ -27,6 +27,7 @@ const Lab = defineActor({
       await new Promise<void>((resolve) => void releases.set(ctx.self.id, resolve));
       return (ctx.state.sum += 100);
     },
+    unstorable: (ctx) => ctx.record('mail', () => null).then(() => Symbol('result') as never),
     fail(_, code?: 'invalid-argument') {
       throw code === undefined ? new Error('broken') : new KelpieError(code, 'that is wrong');
     },
@@ -357,6 +358,16 @@ describe('operators', () => {
       true,
     );
     expect(lines.some((line) => line.startsWith('process_resident_memory_bytes '))).toBe(true);
+  });
+
+  test('see a stalled operation in a gauge until they drop it', async () => {
+    const gauge = async (): Promise<unknown> =>
+      /^kelpie_operations_stalled (.*)$/m.exec(await (await fetch(`${openUrl}/metrics`)).text())?.[1];
+    await ask('POST', '/v1/actors/lab/stalls/unstorable');
+    await expect.poll(gauge).toBe('1');
+    const [{ actor, request }] = (await ask('GET', '/v1/stalled')).body.operations;
+    await ask('POST', '/v1/stalled/drop', { actor, request });
+    await expect.poll(gauge).toBe('0');
   });
 });
 

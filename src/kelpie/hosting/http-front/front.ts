@@ -5,6 +5,7 @@
 import { Server as TlsServer } from 'node:tls';
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import { AgentService } from '../../agents/agent-service.js';
+import { countStalled } from '../../repeats/stalled-operations.js';
 import { KelpieError, shuttingDown } from '../../values/errors.js';
 import { LocalCaller } from '../../calls/local-caller.js';
 import type { NodeAccess, NodeService } from '../../node-service.js';
@@ -83,6 +84,7 @@ export class HttpFront implements NodeService, FrontAccess {
       activeActors: () => this.#serving?.access.dispatcher.activations.length ?? 0,
       collections: () => this.#serving?.access.runtime.emitter.sizes() ?? [],
       isReady: () => this.phase === 'ready',
+      stalledOperations: async () => (this.#serving === undefined ? Number.NaN : countStalled(this.#serving.access)),
     });
     const app: FastifyInstance = fastify({
       https: tls === undefined ? null : { ...tls.loaded, requestCert: tls.loaded.ca !== undefined },

@@ -8,6 +8,8 @@ export interface MetricSources {
   activeActors(): number;
   collections(): readonly { readonly name: string; readonly entries: number }[];
   isReady(): boolean;
+  /** Never rejects. */
+  stalledOperations(): Promise<number>;
 }
 
 const SECONDS = [0.001, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 120];
@@ -20,7 +22,7 @@ export class Metrics {
   readonly #durations: Histogram;
   readonly #open: Gauge;
 
-  constructor({ counters, activeActors, collections, isReady }: MetricSources) {
+  constructor({ counters, activeActors, collections, isReady, stalledOperations }: MetricSources) {
     const registers = [this.#registry];
     this.contentType = this.#registry.contentType;
     this.#counters = counters;
@@ -39,6 +41,7 @@ export class Metrics {
     this.#open = new Gauge({ name: 'kelpie_http_requests_open', help: 'HTTP requests that await a response', registers });
     this.#show('kelpie_actors_active', 'Actors that are active on this node, including those that are starting or stopping', activeActors);
     this.#show('kelpie_ready', '1 when this node is a cluster member and accepts calls, else 0', () => (isReady() ? 1 : 0));
+    this.#show('kelpie_operations_stalled', 'Listed stalled operations of the whole cluster, up to 100', stalledOperations);
     const collect = function (this: Gauge): void {
       for (const { name, entries } of collections()) this.set({ collection: name }, entries);
     };
@@ -50,9 +53,9 @@ export class Metrics {
   }
 
   /** A figure that is taken when somebody reads the metrics. */
-  #show(name: string, help: string, read: () => number): void {
-    const collect = function (this: Gauge): void {
-      this.set(read());
+  #show(name: string, help: string, read: () => number | Promise<number>): void {
+    const collect = async function (this: Gauge): Promise<void> {
+      this.set(await read());
     };
     this.#registry.registerMetric(new Gauge({ name, help, collect, registers: [] }));
   }
