@@ -42,6 +42,7 @@ import { chosenCommits } from './database/chosen-commits.js';
 import { clientClockTimeout } from './database/client-clock-timeout.js';
 import { clusterVersionChanged } from './database/cluster-version-changed.js';
 import { commitUnknownApplied } from './database/commit-unknown-applied.js';
+import { commitAfterTimeout } from './database/commit-after-timeout.js';
 import { commitUnknownLost } from './database/commit-unknown-lost.js';
 import { conflict } from './database/conflict.js';
 import { futureVersion } from './database/future-version.js';
@@ -255,6 +256,7 @@ export const faults: readonly Fault[] = [
   slowRead,
   stuckCommits,
   lateCommit,
+  commitAfterTimeout,
   unavailable,
   throttled,
   locked,

@@ -7,13 +7,15 @@ export const exactlyOnce: CountingInvariant<EventBody> = {
   id: 'exactly-once',
   statement: 'A request to an actor takes effect at most once, however often it is sent, retried or forwarded.',
   kind: 'always',
-  eventTypes: [...COMMIT_TYPES, 'skip', 'node.settings', 'reminder.void', 'reminder.fire'],
+  eventTypes: [...COMMIT_TYPES, 'skip', 'node.settings', 'reminder.void', 'reminder.fire', 'invoke.start'],
   start() {
     const commits = new CommitTracker();
     /** The commit with the effect of each request. */
     const commitOf = new Map<string, { readonly commit: string; readonly event: number; readonly skippedMicros: number }>();
     /** A stale delivery of a reminder runs no code, but commits its outcome if it was slow. */
     const stale = new Set<string>();
+    /** A run with `onlyReads` stores no outcome, but may store a derived state. These are such runs, and then their commits. */
+    const reads = new Set<string>();
     let skippedMicros = 0;
     let keptMicros = Number.POSITIVE_INFINITY;
     return {
@@ -24,10 +26,14 @@ export const exactlyOnce: CountingInvariant<EventBody> = {
         if (body.type === 'node.settings') keptMicros = Math.min(keptMicros, body.settings['outcomeKeptMicros'] ?? keptMicros);
         if (body.type === 'reminder.void') stale.add(`${body.actor} ${body.request}`);
         if (body.type === 'reminder.fire') stale.delete(`${body.actor} ${body.request}`);
+        if (body.type === 'invoke.start' && body.onlyReads) reads.add(`${body.actor} ${body.request}`);
+        if (body.type === 'invoke.start' && !body.onlyReads) reads.delete(`${body.actor} ${body.request}`);
+        if (body.type === 'commit.start' && body.isRead && reads.has(`${body.actor} ${body.request}`))
+          reads.add(`${body.actor} commit ${body.commit}`);
         const { actor, commit } = commits.observe(event) ?? {};
         if (actor === undefined || commit === undefined || commit.fate !== 'applied' || commit.request === null) return undefined;
         const key = `${actor} ${commit.request}`;
-        if (stale.has(key)) return undefined;
+        if (stale.has(key) || reads.has(`${actor} commit ${commit.commit}`)) return undefined;
         // An id is forgotten in skipped days. The owner of `renewals` judges the calls of reminders, whose effects are remembered for longer.
         if (skippedMicros - (commitOf.get(key)?.skippedMicros ?? 0) >= keptMicros / 2) commitOf.delete(key);
         const first = getOrInsert(commitOf, key, () => ({ commit: commit.commit, event: event.index, skippedMicros }));

@@ -22,6 +22,7 @@ export const failingCommits: Scenario<KelpieParts> = busyScenario({
     'database/commit-unknown-applied': 10,
     'database/commit-unknown-lost': 8,
     'database/client-clock-timeout': 6,
+    'database/commit-after-timeout': 6,
     'database/conflict': 6,
     'database/transaction-too-old': 3,
     'database/slow-commit': 4,

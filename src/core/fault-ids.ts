@@ -43,6 +43,7 @@ export type FaultName =
   | 'database/chosen-commits'
   | 'database/client-clock-timeout'
   | 'database/cluster-version-changed'
+  | 'database/commit-after-timeout'
   | 'database/commit-response-lost'
   | 'database/commit-unknown-applied'
   | 'database/commit-unknown-lost'

@@ -111,8 +111,8 @@ export interface DatabaseEvent {
 
 export type DatabaseVerdict =
   | { readonly kind: 'delay'; readonly micros: Micros }
-  /** Fails with this error code of FoundationDB. For `commit` with 1021, `applied` says whether it took effect. */
-  | { readonly kind: 'fail'; readonly code: number; readonly applied: boolean }
+  /** Fails with this error code of FoundationDB. For `commit` with 1021, `applied` says whether it took effect. With `lateMicros`, it does so after that time. */
+  | { readonly kind: 'fail'; readonly code: number; readonly applied: boolean; readonly lateMicros?: Micros }
   /** The answer arrives only after the fault heals. */
   | { readonly kind: 'hold' }
   /** The process dies after it sent the request. For `commit`, `applied` says whether the store received it. */

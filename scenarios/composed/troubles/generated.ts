@@ -20,6 +20,7 @@ export const failingCommits = inEveryRound('failing commits', {
   'database/conflict': 2,
   'database/commit-unknown-applied': 2,
   'database/commit-unknown-lost': 1,
+  'database/commit-after-timeout': 1,
 });
 
 export const partitions = inEveryRound('partitions', { 'network/partition': 1, 'network/isolate': 1, 'cluster/lease-expiry-in-pause': 1 });

@@ -57,6 +57,8 @@ export class ProgramRun {
   readonly #repeats: number;
   readonly #held: string[] = [];
   /** The calls that are awaited at the end or by a join, and their outcomes in the order in which they have ended. */
+  /** Code that outlasts its run must not change the result of a later one, which may still wait for its commit. */
+  readonly #oldResult: unknown;
   readonly #open: Promise<unknown>[] = [];
   readonly #ended: string[] = [];
   #calls = 0;
@@ -76,6 +78,7 @@ export class ProgramRun {
     this.#purpose = `${this.#actor} ${occasion.hook ?? firstIdOf(ctx.request ?? '')}`;
     this.#repeats = instance.world.countRun(this.#purpose);
     this.#oldContext = instance.previousContext;
+    this.#oldResult = instance.previousResult;
     instance.previousContext = ctx;
   }
 
@@ -254,7 +257,7 @@ export class ProgramRun {
       case 'return':
         return build(step.value);
       case 'scribble':
-        return scribble([this.#occasion.given, this.#instance.previousResult]);
+        return scribble([this.#occasion.given, this.#oldResult]);
       case 'old-context':
         return this.#useOldContext(step.use);
       case 'ambient':

@@ -260,6 +260,22 @@ describe('a fault', () => {
       }
     }));
 
+  test('applies a commit after its timeout, unless a later one has made it conflict', () =>
+    world(async (it) => {
+      for (const isFenced of [false, true]) {
+        const key = `fenced ${isFenced}`;
+        it.judge = answers('commit', { kind: 'fail', code: code.transactionTimedOut, applied: true, lateMicros: SECOND });
+        const tx = await writing(it.database, key);
+        await tx.get(bytes('fence'));
+        expect(await outcome(tx.commit())).toBe(code.transactionTimedOut);
+        it.judge = undefined;
+        expect(await read(it.database, key)).toBeUndefined();
+        if (isFenced) await put(it.database, 'fence', '1');
+        await it.host.sleep(2 * SECOND);
+        expect(await read(it.database, key)).toBe(isFenced ? undefined : '1');
+      }
+    }));
+
   test('cannot apply a commit that conflicts', () =>
     world(async (it) => {
       const tx = it.database.transaction();

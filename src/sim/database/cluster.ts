@@ -131,7 +131,7 @@ export class SimCluster {
           release: () => void this.#host.after(0, undefined, 'database goes on', () => this.#serve(request)),
         });
       case 'fail':
-        if (verdict.applied && mayHaveApplied(verdict.code)) this.#applyUnheard(request);
+        if (verdict.applied && mayHaveApplied(verdict.code)) this.#applyUnheard(request, verdict.lateMicros);
         else if (request instanceof CommitRequest) request.decided = true;
         return this.#refuse(request, databaseError(verdict.code));
       case 'crash':
@@ -142,8 +142,10 @@ export class SimCluster {
   }
 
   /** Carries out a commit whose client will not learn of it. A commit that fails has no effect. */
-  #applyUnheard(request: Request): void {
+  #applyUnheard(request: Request, lateMicros?: Micros): void {
     if (!(request instanceof CommitRequest)) return;
+    if (lateMicros !== undefined)
+      return void this.#host.after(lateMicros, undefined, 'database goes on', () => this.#applyUnheard(request));
     try {
       request.perform(this);
     } catch (error) {

@@ -342,8 +342,9 @@ export class FaultPlan implements Judge {
 
   /** A limit on bandwidth ends with the episode. A delay runs its course, so the end of the episode reports what is left of it. */
   #timed(verdict: SeamVerdict, instance: Instance): SeamVerdict {
-    if (verdict.kind !== 'delay' && verdict.kind !== 'throttle') return verdict;
     const now = this.#kernel.now();
+    if ('lateMicros' in verdict) instance.delaysUntil = Math.max(instance.delaysUntil, now + (verdict.lateMicros ?? 0));
+    if (verdict.kind !== 'delay' && verdict.kind !== 'throttle') return verdict;
     const micros = verdict.kind === 'delay' ? verdict.micros : (verdict.forMicros ?? Math.max(0, instance.endsAt - now));
     instance.delaysUntil = Math.max(instance.delaysUntil, now + micros);
     return verdict.kind === 'delay' ? verdict : { ...verdict, forMicros: micros };
