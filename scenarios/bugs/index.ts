@@ -2,6 +2,7 @@
 import { activateBeforeMove } from './activate-before-move.js';
 import { blamedForOutage } from './blamed-for-outage.js';
 import { blindRelease } from './blind-release.js';
+import { forgottenOperation } from './forgotten-operation.js';
 import type { KelpieBug } from './bug.js';
 import { callBesideStoppedCode } from './call-beside-stopped-code.js';
 import { checkpointSequenceFirst } from './checkpoint-sequence-first.js';
@@ -75,6 +76,7 @@ export const bugs: readonly KelpieBug[] = [
   activateBeforeMove,
   blamedForOutage,
   blindRelease,
+  forgottenOperation,
   callBesideStoppedCode,
   checkpointSequenceFirst,
   checkpointSplit,
