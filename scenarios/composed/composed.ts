@@ -29,7 +29,7 @@ import { operate } from './operator.js';
 import { pairGoals } from './pairs.js';
 import type { User } from './parts.js';
 import { drawPlan, planOf, rosterBefore, troublesOf, workIn } from './plan.js';
-import { ALL_KNOBS, SHIPPED_KNOBS, SHORT_KNOBS } from './settings.js';
+import { ALL_KNOBS, SHIPPED_KNOBS, SHORT_KNOBS, SPREAD_KNOBS } from './settings.js';
 import { TROUBLES } from './troubles/index.js';
 import { WORKLOADS } from './workloads/index.js';
 import { PROGRAM_OPERATION_KINDS } from '../shared/programs/operation-kinds.js';
@@ -122,12 +122,13 @@ export const composed: Scenario<KelpieParts> = {
   drawRollout: (...given) => troublesOf(given[1]).flatMap((trouble) => trouble.drawRollout?.(...given) ?? [])[0],
   isFaultFree: (workload) => !hasFaults(workload),
   optionsFor(workload) {
+    const { isShipped, isSpread } = planOf(workload);
     const troubles = troublesOf(workload);
     const parts = workIn(workload.operations);
     const withoutOffers = parts.flatMap(([part]) => part.withoutOffers ?? []);
     return {
       ...(parts.some(([part, own]) => part.optionsFor?.(own).timeInCallbacks === false) && { timeInCallbacks: false }),
-      knobs: planOf(workload).isShipped ? SHIPPED_KNOBS : SHORT_KNOBS,
+      knobs: isShipped ? SHIPPED_KNOBS : isSpread ? SPREAD_KNOBS : SHORT_KNOBS,
       offers: OFFERS.filter((offer) => !withoutOffers.includes(offer)),
       faultFactor: Math.max(0, ...troubles.map(({ faultFactor = 0 }) => faultFactor)),
       mainFaults: Object.fromEntries(troubles.flatMap(({ mainFaults = {} }) => Object.entries(mainFaults))),

@@ -53,7 +53,14 @@ const OWN = [
   'migrationStepMicros',
 ] as const;
 
+/** Usual values lie near the lowest ones, so with those, nodes could hardly differ. */
+export const SPREAD_KNOBS: Ranges = Object.fromEntries(
+  Object.entries(SHORT_KNOBS).map(([name, range]) => [name, OWN.some((own) => own === name) ? { ...range, normal: range.max } : range]),
+);
+
 export type OwnSettings = {
+  /** The case has `SPREAD_KNOBS`. */
+  readonly isSpread?: true;
   /** By node and setting: where its value lies between the lowest one and that of the case, in percent. Bounds of time assume the latter. */
   readonly ownSettings?: Readonly<Record<NodeId, Readonly<Record<string, number>>>>;
 };
@@ -62,7 +69,8 @@ export function drawOwnSettings(random: Random, nodes: number): OwnSettings {
   if (random.chance(1, 3)) return {};
   const drawNode = (own: Random): Record<string, number> =>
     Object.fromEntries(OWN.filter(() => own.chance(1, 2)).map((name) => [name, own.pick([0, 0, own.int(100)])]));
-  return { ownSettings: Object.fromEntries(numbered('n', nodes).map((node) => [node, drawNode(random.fork(node))])) };
+  const ownSettings = Object.fromEntries(numbered('n', nodes).map((node) => [node, drawNode(random.fork(node))]));
+  return { ownSettings, ...(random.fork('spread').chance(1, 3) && { isSpread: true }) };
 }
 
 /** The settings in which this node differs from the case. */
