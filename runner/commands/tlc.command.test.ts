@@ -82,9 +82,8 @@ describe.skipIf(tlcPlace === undefined)('with TLC', () => {
     expect(JSON.parse(stdout)).toMatchObject({ verdict: 'pass', tlc: { specs: [{ module: 'Gate', result: 'confirmed', steps: 2 }] } });
   });
 
-  test('names the invariants that only TLC checks, and a replay has it check them', { tags: 'full' }, () => {
-    expect(kelpie('replay 1 --scenario jams')).toMatchObject({ status: 0, stdout: expect.stringContaining('only with --tlc: Movable') });
-    const { status, stdout } = kelpie('replay 1 --scenario jams --tlc');
+  test('a replay has TLC check an invariant that does not hold in the whole graph, without the flag', { tags: 'full' }, () => {
+    const { status, stdout } = kelpie('replay 1 --scenario jams');
     expect(status).toBe(1);
     expect(stdout).toMatch(/TLC rejects Jam, because it violates Movable \(Gate.tla:8\)/);
   });

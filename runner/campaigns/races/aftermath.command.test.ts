@@ -139,7 +139,7 @@ test('a request that is redirected before it changes anything is a caveat', { ta
 test('redirects are compared by their targets', { tags: 'full' }, () => {
   const booking = (isWinner: string) =>
     races(`response.setHeader('location', 'http://' + request.headers.host + (${isWinner} ? '/booked' : '/sold-out')); return 303;`).found;
-  expect(booking("!(await redis.get('seat')) && (await redis.set('seat', 1))")).toEqual(['warning: stale check']);
+  expect(booking("!(await redis.get('seat')) && (await redis.set('seat', 1))")).toEqual(['error: stale check']);
   expect(booking("(await redis.setnx('seat', 1))")).toEqual([]);
 });
 
