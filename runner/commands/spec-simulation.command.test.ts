@@ -59,8 +59,8 @@ const kelpie = (...args: string[]) =>
 
 test('a storm checks each simulation with its own mapping, and spec trace explains the saved failure', { tags: 'full' }, () => {
   const storm = kelpie('storm', '--seeds', '1', '--workers', '1', '--out', 'found');
-  expect(storm).toMatchObject({ status: 1, stdout: expect.stringContaining('jams 1, twice 1 (1 failed), words 1') });
-  const shrunk = readdirSync(join(folder, 'found', 'failures')).find((name) => name.endsWith('.min.json')) ?? '';
+  expect(storm).toMatchObject({ status: 1, stdout: expect.stringContaining('jams 1 (1 failed), twice 1 (1 failed), words 1') });
+  const shrunk = readdirSync(join(folder, 'found', 'failures')).find((name) => /open-by-log.*\.min\.json$/.test(name)) ?? '';
   const { status, stdout } = kelpie('spec', 'trace', join('found', 'failures', shrunk));
   expect(status).toBe(1);
   expect(stdout).toContain('verdict spec-divergence, as before');
@@ -68,7 +68,7 @@ test('a storm checks each simulation with its own mapping, and spec trace explai
 });
 
 test('spec trace reads what the program printed, and evaluates the invariants of the spec', { tags: 'full' }, () => {
-  expect(kelpie('run', '--scenario', 'jams', '--seed', '1', '--trace', 'run.jsonl').status).toBe(0);
+  expect(kelpie('run', '--scenario', 'jams', '--seed', '1', '--trace', 'run.jsonl').status).toBe(1);
   const { status, stdout } = kelpie('spec', 'trace', 'run.jsonl', '--scenario', 'jams');
   expect(status).toBe(1);
   expect(stdout).toMatch(/^ ✗ GateTrace1 +embedded +1 +2 violated /m);

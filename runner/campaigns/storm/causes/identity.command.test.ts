@@ -56,10 +56,11 @@ test('one assertion has a group for each message that it passes on, but not for 
   expect(storm(30).causes).toHaveLength(3);
 });
 
+// A storm in which no run passes is undecided, even if all its failures are accepted.
 test.for([
   ["sim.always('n', () => false); await sim.sleep(5); null.total;", 1, 0],
-  ["await sim.eventually('n', () => false, { withinMs: 50 });", 0, 4],
-  ['assert.ok(sim.now() < 0);', 0, 4],
+  ["await sim.eventually('n', () => false, { withinMs: 50 });", 3, 4],
+  ['assert.ok(sim.now() < 0);', 3, 4],
 ] as const)('goes on past %s only if that is sound', { tags: 'full' }, ([check, code, cutShort]) => {
   write(check);
   write(`\n${check} assert.equal(1, 2);`, [storm().causes[0]?.id]);
