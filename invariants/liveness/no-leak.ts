@@ -66,6 +66,8 @@ export const noLeak: CountingInvariant<EventBody> = {
     const truth = new Truth();
     /** The process of the primary. A cluster that has permanently lost its majority has none, so the claims of its dead nodes stay. */
     let primary: string | undefined;
+    /** Since when the cluster has had one. */
+    let primaryMicros: Micros = 0;
     let hasMembers = false;
     const end = (event: TraceEvent, actor: string, why: string, mustRelease: boolean): undefined => {
       const claim = claims.get(actor);
@@ -101,7 +103,11 @@ export const noLeak: CountingInvariant<EventBody> = {
           }
         }
         if (change?.removal !== undefined && claims.get(change.actor)?.token === change.removal.token) claims.delete(change.actor);
-        if (body.type === 'primary.view') [primary, hasMembers] = [incarnationOf(event), true];
+        if (body.type === 'primary.view') {
+          if (primary === undefined) primaryMicros = event.at;
+          primary = incarnationOf(event);
+          hasMembers = true;
+        }
         if ((body.type === 'primary.stepdown' || endsProcess(event)) && primary === incarnationOf(event)) primary = undefined;
         if (endsProcess(event)) {
           for (const claim of claims.values()) {
@@ -167,8 +173,9 @@ export const noLeak: CountingInvariant<EventBody> = {
         if (!sinceHeal.ended) return 'unknown';
         this.comparisons += claims.size + steps.size;
         for (const { actor, token, event, ended } of claims.values()) {
-          if (ended === undefined || !isOverdue(ended.at) || (hasMembers && primary === undefined && truth.stateOf(event.node) === 'down'))
-            continue;
+          if (ended === undefined || !isOverdue(ended.at)) continue;
+          const needsPrimary = hasMembers && truth.stateOf(event.node) === 'down';
+          if (needsPrimary && (primary === undefined || !isOverdue(primaryMicros))) continue;
           return violationAt(
             event,
             `the claim of ${actor} (token ${token}), which ${ended.why} at ${ended.at} us, is released or swept`,
