@@ -4,6 +4,7 @@ import type { ActorContext } from './actor.js';
 import type { Call, Remains } from '../calls/call.js';
 import type { StoredJournal } from '../repeats/stored-journal.js';
 import type { Fate } from '../repeats/unfinished-operations.js';
+import type { Runtime } from '../runtime.js';
 import type { KelpieError } from '../values/errors.js';
 import type { Json } from '../values/json.js';
 
@@ -24,6 +25,10 @@ export interface Task {
   readonly code: (ctx: ActorContext<unknown>, journal: StoredJournal) => unknown;
   /** Decides what becomes of a reminder whose code has thrown after an effect. `isFinal`: it can only fail again. */
   readonly afterThrow?: (isFinal: boolean, journal: StoredJournal) => Fate;
+}
+
+export function hookTask({ config, platform }: Runtime, operation: string, callPrefix: string, code: Task['code']): Task {
+  return { call: null, operation, callPrefix, deadlineMicros: platform.clock.monotonicMicros() + config.invocationMicros, code };
 }
 
 /** How a task ended. */

@@ -24,7 +24,7 @@ export const AIMED_MUTANTS: readonly AimedMutant[] = [
   {
     invariant: 'calls-are-not-overtaken',
     defect: 'the mailbox is a stack',
-    file: 'actor/activation.ts',
+    file: 'actor/mailbox.ts',
     original: 'this.#queue.shift()',
     replacement: 'this.#queue.pop()',
     scenarios: ['backpressure', 'generated-actors', 'ledger'],
