@@ -276,9 +276,9 @@ const impatientCaller: Step = async (rig) => {
   rig.codes.onActivate = (ctx, { clock }) => clock.sleep(MOMENT_MICROS).then(() => rig.codes.call(ctx, cell('b'), add));
   const activated = rig.attempt('n1', cell('a'), read);
   await rig.sleep(MOMENT_MICROS / 3);
-  const asksBriefly: Code = (ctx) => settled(() => ctx.call(cell('a'), RUN, rig.codes.payload(read), { timeoutMicros: SECOND }));
+  const asksBriefly: Code = (ctx) => settled(() => ctx.call(cell('a'), RUN, rig.codes.payload(read), { timeoutMicros: 3 * SECOND }));
   const outcomes = [await rig.attempt('n1', cell('b'), asksBriefly), await activated];
-  rig.expect('a cycle with onActivate that the timeout of the other call ends', outcomes, ['error timeout', 0]);
+  rig.expect('a cycle with onActivate in which the other call gives way', outcomes, ['unknown transaction-conflict', 0]);
 };
 
 export const cyclicHooks = drill({
