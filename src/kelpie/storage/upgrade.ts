@@ -19,6 +19,11 @@ export const isOfUsedHome = (record: { readonly home?: string }, home: { readonl
 export const isRepeatable = (todo: { readonly repeatable: boolean; readonly repeatableWithNonce?: boolean }): boolean =>
   todo.repeatableWithNonce ?? todo.repeatable;
 
+const ORDINARY_SOURCES: ReadonlySet<string> = new Set(['Date.now', 'Math.random', 'randomUUID']);
+
+/** Nodes of 0.10.0 record only the inputs from `ctx`. They know no seed, and so store and expect each value, in its order. */
+export const isStoredByValue = (source: string): boolean => !ORDINARY_SOURCES.has(source);
+
 interface Entry {
   readonly mayHaveEffect: boolean;
   readonly isRead?: true;
