@@ -6,7 +6,6 @@ export class WatchedPromise<T> extends Promise<T> {
     return Promise;
   }
 
-  // oxlint-disable-next-line unicorn/no-thenable -- it is a promise
   override then<Value = T, Other = never>(
     onValue?: ((value: T) => Value | PromiseLike<Value>) | null,
     onError?: ((error: unknown) => Other | PromiseLike<Other>) | null,
