@@ -29,7 +29,9 @@ export async function examineIfNeeded(ran: Ran, storm: Begun, pool: WatchedPool)
   const shared = ran.stopped === undefined ? storm.shared : undefined;
   const progress = new ProgressLines(args.json);
   const work =
-    tally.failed > 0 ? 'finding the faults that failures need, which --reruns 0 leaves out' : 'checking that each fault has an effect';
+    tally.failed > 0 && rerunsMax !== 0
+      ? 'finding the faults that failures need, which --reruns 0 leaves out'
+      : 'checking that each fault has an effect';
   progress.doing(() => `${work}: ${counted(runs, 'run')} so far`);
   const { examination, faultEffects } = await closingReruns(tally, {
     plan,
