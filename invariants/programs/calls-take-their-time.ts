@@ -240,6 +240,7 @@ export const callsTakeTheirTime: Invariant<AnyBody> = {
       'invoke.end',
     ] as const),
     'forward',
+    'kv.read',
     'claim.release-fail',
     'operation.interrupt',
     'request.duplicate',
