@@ -203,6 +203,8 @@ const BRIEF_LINES_MAX = 12;
 const KEPT = [
   'stopped',
   'caveat',
+  // Only a shard shows it.
+  'seeds',
   'never seen',
   'examined',
   'version',
@@ -299,7 +301,7 @@ const STOPPED: Readonly<Record<NonNullable<StormReport['stopped']>, string>> = {
 
 function tookText({ wallMs, seedsPerSecond, tlc }: StormReport): string {
   const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
-  const rate = `${seedsPerSecond} seeds per second`;
+  const rate = `${seedsPerSecond} ${seedsPerSecond === 1 ? 'seed' : 'seeds'} per second`;
   if (!tlc?.wallMs) return `${seconds(wallMs)}, ${rate}`;
   return `${seconds(wallMs + tlc.wallMs)}, including ${seconds(tlc.wallMs)} for TLC${tlc.followed === undefined ? '' : "'s sample"}; ${rate}`;
 }

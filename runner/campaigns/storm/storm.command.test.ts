@@ -254,8 +254,9 @@ describe('the command', () => {
     expect(shards.map(({ seeds }) => seeds)).toEqual([4, 4, 3]);
     expect(shards.reduce((sum, { failed }) => sum + failed, 0)).toBe(whole.failed);
     expect(whole.failed).toBeGreaterThan(0);
+    // A result lists only the steps that are new to its batch. The next test compares their sums.
     const bare = (results: SeedResult[]) =>
-      results.map((result) => ({ ...result, position: 0, twin: null })).sort((a, b) => Number(a.seed) - Number(b.seed));
+      results.map((result) => ({ ...result, position: 0, twin: null, steps: null })).sort((a, b) => Number(a.seed) - Number(b.seed));
     expect(bare(['shard-1', 'shard-2', 'shard-3'].flatMap(stored))).toEqual(bare(stored('whole')));
   });
 
