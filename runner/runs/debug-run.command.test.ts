@@ -107,10 +107,7 @@ test('it pauses in the source of the user at a command and at a request, while t
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line) as TraceEvent);
-  for (const [text, name] of [
-    ['incr /b', '/b'],
-    ['GET /c', '/c'],
-  ]) {
+  async function pausedAt(text: string, name: string) {
     const event = events.find(({ body }) => body.type === 'handle' && Reflect.get(body, 'body') === text);
     const debugged = await paused(cwd, [
       CLI,
@@ -126,13 +123,19 @@ test('it pauses in the source of the user at a command and at a request, while t
     expect(debugged.script?.url).toMatch(/\/app\.ts/);
     expect(debugged.script?.sourceMapURL).toMatch(/^data:/);
     expect(await debugged.evaluate('url')).toBe(name);
-    const before = await debugged.evaluate('Date.now()');
-    await sleep(300);
-    expect(await debugged.evaluate('Date.now()')).toBe(before);
-    const { code, stdout } = await debugged.detach();
-    expect(code).toBe(0);
-    expect(stdout).toContain(/hash \w+/.exec(plain)?.[0]);
+    return debugged;
   }
+
+  const atCommand = await pausedAt('incr /b', '/b');
+  await sleep(300);
+  expect(await atCommand.detach()).toEqual({ code: 0, stdout: expect.stringContaining(/hash \w+/.exec(plain)?.[0] ?? 'a hash') });
+
+  // A read of the clock takes some simulated microseconds, even in the debugger, so this run gets another hash.
+  const atRequest = await pausedAt('GET /c', '/c');
+  const before = await atRequest.evaluate('Date.now()');
+  await sleep(300);
+  expect(await atRequest.evaluate('Date.now()')).toBe(before);
+  expect((await atRequest.detach()).code).toBe(0);
 });
 
 test('it pauses at the start of a host whose function is the value of a constant', async () => {
