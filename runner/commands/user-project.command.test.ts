@@ -60,9 +60,10 @@ test('a bare storm runs every simulation of the project, and none of packages or
   for (const path of ['node_modules/p/a.sim.js', 'dist/a.sim.js', 'lib/a.sim.js', '.cache/a.sim.ts', 'src/build/two.sim.js', 'a.sim.d.ts'])
     write(path, 'throw new Error("not a source");');
   expect(storm()).toMatchObject({ code: 1, stdout: expect.stringContaining('0 of 3 runs passed') as string });
-  expect(kelpie('run', '--seed', '1', '--sim-time', '1s').stdout).toContain(
-    "not your code. Choose one with --scenario './src/build/two.sim.ts#one', or",
-  );
+  expect(kelpie('run', '--seed', '1', '--sim-time', '1s')).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining("--scenario './src/build/two.sim.ts#one'") as string,
+  });
   expect(kelpie('run', '--scenario', 'two').stdout).toContain('two fails');
   expect(kelpie('run', '--scenario', 'wal-recovery', '--seed', '3').code).toBe(0);
   expect(kelpie('list', 'bugs').stdout).toContain('racy-claim');
