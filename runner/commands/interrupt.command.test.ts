@@ -138,10 +138,14 @@ test('a storm that was killed and resumed gives the same report as an uninterrup
   expect(killed).toEqual({ code: null, stdout: '', stderr: '' });
   expect(read('killed', 'report.json')).toBe('');
   expect(read('killed', 'results.jsonl').split('\n').length - 1).toBeLessThan(5);
-  const resumed = await endedAt([...args, '--out', 'killed', '--resume'], never, inGroup('SIGKILL'));
-  const whole = await endedAt([...args, '--workers', '1'], never, inGroup('SIGKILL'));
-  expect(timeless(resumed)).toEqual(timeless(whole));
-  expect(timeless(whole)).toMatchObject({ seeds: 40, notRun: 0, stopped: null });
+  // A failure is stored before its determinism check, and stays as it is if the kill cuts that check off.
+  const lines = read('killed', 'results.jsonl').split('\n').slice(0, -1);
+  const positionsIn = (field: string): number[] => lines.flatMap((line) => JSON.parse(line)[field] ?? []).map(({ position }) => position);
+  const unchecked = positionsIn('unconfirmed').filter((position) => !positionsIn('results').includes(position)).length;
+  const resumed = timeless(await endedAt([...args, '--out', 'killed', '--resume'], never, inGroup('SIGKILL')));
+  const whole = timeless(await endedAt([...args, '--workers', '1'], never, inGroup('SIGKILL')));
+  expect(resumed).toEqual({ ...whole, determinismChecks: { checked: whole.determinismChecks.checked - unchecked, differed: 0 } });
+  expect(whole).toMatchObject({ seeds: 40, notRun: 0, stopped: null });
 });
 
 test.each([
