@@ -7,7 +7,7 @@ const project = new UserProject({});
 afterAll(() => project.remove());
 
 /** The bodies of two routes, which return their responses. Each has its own connection. */
-function races(post: string, get?: string): readonly string[] {
+function races(post: string, get?: string, options = ''): readonly string[] {
   project.write({
     'app.js': `import http from 'node:http'; import { Redis } from 'ioredis';
       const clients = { GET: new Redis('redis://redis/2'), POST: new Redis('redis://redis/2') };
@@ -15,7 +15,7 @@ function races(post: string, get?: string): readonly string[] {
       const routes = { async POST(redis) { ${post} }, async GET(redis) { ${get} } };
       http.createServer(async ({ method }, response) => response.end(JSON.stringify(await routes[method](clients[method])))).listen(80);`,
     'app.races.js': `import { redis } from 'kelpie-dst';
-      export default { app: './app.js', skip: ['drop'], instances: 1, hosts: { redis: redis() }, requests: { add: ['POST', '/'], ${get ? "show: ['GET', '/']" : ''} } };`,
+      export default { ${options} app: './app.js', skip: ['drop'], instances: 1, hosts: { redis: redis() }, requests: { add: ['POST', '/'], ${get ? "show: ['GET', '/']" : ''} } };`,
   });
   const { findings } = JSON.parse(project.shell('npx kelpie-dst races app.races.js --triples 0 --workers 1 --json').output);
   return findings.map(({ level, kind }) => `${level}: ${kind}`);
@@ -44,9 +44,10 @@ test('an error in the body marks a limit', () =>
     'error: check then update',
   ]));
 
-test('a conflict in the body is no lost update', { tags: 'full' }, () => {
+test('a declared rejection in the body is a conflict, and no lost update', { tags: 'full' }, () => {
   const add = "if (cached) return { ok: false }; cached = true; await redis.incr('n'); cached = false;";
-  expect(races(add)).toEqual(['warning: unhandled conflict']);
+  expect(races(add)).toEqual(['error: race']);
+  expect(races(add, undefined, 'rejections: [{ ok: false }],')).toEqual(['warning: unhandled conflict']);
 });
 
 test('a remaining TTL may differ after a kill', { tags: 'full' }, () =>
@@ -88,10 +89,13 @@ test('a deeply nested response is refused', { tags: 'full' }, () => {
   expect([code, output]).toEqual([2, expect.stringContaining("request 'tree': the response is nested more than")]);
 });
 
+/** Without a change of state, a search is undecided. */
+const WRITE = "fs.writeFileSync('state', 'served');";
+
 test('a response that is too deep to take apart is compared as a string', { tags: 'full' }, () => {
   project.write({
-    'deep.js':
-      "import http from 'node:http'; http.createServer((_, response) => response.end('['.repeat(1600) + ']'.repeat(1600))).listen(80);",
+    'deep.js': `import fs from 'node:fs'; import http from 'node:http';
+      http.createServer((_, response) => { ${WRITE} response.end('['.repeat(1600) + ']'.repeat(1600)); }).listen(80);`,
     'deep.races.js': "export default { app: './deep.js', requests: { tree: ['POST', '/'] } };",
   });
   const { code, output } = project.shell('npx kelpie-dst races deep.races.js --workers 1 2>&1');
@@ -100,7 +104,7 @@ test('a response that is too deep to take apart is compared as a string', { tags
 
 test('a response above 50 MB is compared', { tags: 'full' }, () => {
   project.write({
-    'large.js': `import http from 'node:http'; import zlib from 'node:zlib';
+    'large.js': `import fs from 'node:fs'; import http from 'node:http'; import zlib from 'node:zlib';
       const body = Buffer.concat(Array(51).fill(zlib.gzipSync(Buffer.alloc(1e6, 'a'))));
       http.createServer((request, response) => response.setHeader('content-encoding', 'gzip').end(body)).listen(80);`,
     'large.races.js': "export default { app: './large.js', instances: 1, skip: ['burst'], requests: { dump: ['POST', '/'] } };",
