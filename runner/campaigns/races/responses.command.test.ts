@@ -106,7 +106,7 @@ test('a response above 50 MB is compared', { tags: 'full' }, () => {
   project.write({
     'large.js': `import fs from 'node:fs'; import http from 'node:http'; import zlib from 'node:zlib';
       const body = Buffer.concat(Array(51).fill(zlib.gzipSync(Buffer.alloc(1e6, 'a'))));
-      http.createServer((request, response) => response.setHeader('content-encoding', 'gzip').end(body)).listen(80);`,
+      http.createServer((request, response) => { ${WRITE} response.setHeader('content-encoding', 'gzip').end(body); }).listen(80);`,
     'large.races.js': "export default { app: './large.js', instances: 1, skip: ['burst'], requests: { dump: ['POST', '/'] } };",
   });
   const { code, output } = project.shell('npx kelpie-dst races large.races.js --workers 1 --triples 0 2>&1');
