@@ -248,6 +248,7 @@ export const registry = groupOf({
     'member.state',
     'migrate.move',
     'migrate.prepare',
+    'migrate.transfer',
   ],
 });
 

@@ -187,8 +187,9 @@ export const CALL_PROMISES = {
         what: 'lets accepted calls run',
         from: { 'node.stop': () => 'stop' },
         to: { 'node.leave': ({ abandoned }) => (abandoned === 0 ? undefined : 'stop') },
-        // A node does not wait for a call that a hook has left without awaiting it.
+        // A node does not wait for a call that a hook has left without awaiting it, or for one of an actor that it has lost.
         cancel: {
+          'activate.drop': ({ codeRuns }) => (codeRuns === true ? 'stop' : undefined),
           'request.answer': ({ request, outcome }) => (outcome === 'shutting-down' && OF_A_HOOK.test(request) ? 'stop' : undefined),
         },
       }),

@@ -171,6 +171,7 @@ class Registry implements Projection<Type> {
         if (body.token !== this.#actors.get(body.actor)?.newest) return;
         return this.#see(body.actor, node, (seen) => seen.stopped);
       case 'migrate.prepare':
+      case 'migrate.transfer':
         return;
       case 'claim.release': {
         const actor = this.#actors.get(body.actor);

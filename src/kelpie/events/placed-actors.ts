@@ -11,10 +11,13 @@ export const PLACED_TYPES = [
   'claim.commit',
   'claim.release',
   'migrate.prepare',
+  'migrate.transfer',
 ] as const satisfies readonly EventBody['type'][];
 
 export class PlacedActors {
   readonly #nodes = new Map<string, Set<string>>();
+  /** Of migrations, by their ids. A target may itself claim and release the actor before the move. */
+  readonly #targets = new Map<string, string>();
 
   /** After a release: the most actors that can still be placed on the node. */
   observe({ node, body: anyBody }: TraceEvent): number | undefined {
@@ -24,7 +27,11 @@ export class PlacedActors {
         this.#nodes.delete(node);
         return undefined;
       case 'migrate.prepare':
+        this.#targets.set(body.migration, body.to);
         this.#on(body.to).add(body.actor);
+        return undefined;
+      case 'migrate.transfer':
+        this.#on(this.#targets.get(body.migration) ?? node).add(body.actor);
         return undefined;
       case 'claim.read':
         if (body.decision !== 'existing' && body.decision !== 'elsewhere') this.#on(node).add(body.actor);

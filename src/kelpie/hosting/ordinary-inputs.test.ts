@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { RealRandom } from '../../real/random.js';
 import { RunInputs } from '../repeats/recorded-inputs.js';
 import { seededRandom } from '../repeats/seeded-random.js';
@@ -21,6 +21,13 @@ test('each value is taken once, even after a second replacement', () => {
   const sources = [];
   replaceOrdinaryInputs().run((source, take) => sources.push(source) && take(new RealRandom()), all);
   expect(sources).toEqual([...Array(4).fill('Date.now'), 'Math.random', 'randomUUID', 'randomUUID']);
+});
+
+test('a mock of Date.now does not change new Date() in other code', () => {
+  const mock = vi.spyOn(Date, 'now').mockReturnValue(5);
+  const date = new Date();
+  mock.mockRestore();
+  expect(date.getTime()).toBeGreaterThan(5);
 });
 
 test('other code sees no change', async () => {

@@ -233,4 +233,6 @@ test('in a journal of the rule before 0.11.0, a failure stays only if a call has
   const canceled = { mayHaveEffect: false, undone: 1, isCanceled: true };
   const refused = { ...failed, error: { code: 'not-found' } };
   expect(upgradedJournal([canceled, refused, canceled])).toEqual([done, refused, done]);
+  const begunAgain = { ...done, undone: 1 };
+  expect(upgradedJournal([begunAgain, refused, canceled])).toEqual([begunAgain, failed, { ...failed, undone: 1 }]);
 });

@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { describe, expect, test } from 'vitest';
-import { transact } from '../../core/ports.js';
+import { databaseErrorCode, transact } from '../../core/ports.js';
 import { SECOND } from '../../core/time.js';
 import { eventsOf, lab, labActor } from '../fixtures/lab.js';
 import { Reminders } from '../reminders/reminders.js';
@@ -257,6 +257,75 @@ describe('an interrupted operation', () => {
     expect(result).toEqual(['unknown corrupted', [-30, 30]]);
   });
 
+  test('goes on after its code has thrown a retriable error', async () => {
+    let runs = 0;
+    const transfer = async (ctx) => {
+      await pay(ctx, 'ann', -30);
+      if (++runs === 1) throw new KelpieError('overloaded', 'later');
+      await pay(ctx, 'ben', 30);
+    };
+    const { result } = await bank({
+      operations: { transfer },
+      services: () => [],
+      script: async ({ call, sleep, balances, judges }) => {
+        const first = call('teller', 'transfer', null, { deadlineMicros: SECOND });
+        // Its client gets no response, and so does not repeat it.
+        judges.packet = ({ to }) => (to === 'c1' && runs > 0 ? { kind: 'drop' } : undefined);
+        await first;
+        await sleep(5 * SECOND);
+        judges.packet = undefined;
+        return balances('ann', 'ben');
+      },
+    });
+    expect(result).toEqual([-30, 30]);
+  });
+
+  test('is woken even if there are more than fit into one search', async () => {
+    const tellers = ['a', 'b', 'c', 'd', 'e'];
+    let hangs = true;
+    const work = (ctx) => pay(ctx, 'ann', -1).then(() => (hangs ? hang() : pay(ctx, 'ben', 1)));
+    const { result } = await bank({
+      config: { mailbox: 8 },
+      operations: { work },
+      async script({ call, sleep, world, balances }) {
+        await Promise.all(tellers.map((id) => call(id, 'work', null, { deadlineMicros: SECOND })));
+        world.kill('n1');
+        hangs = false;
+        world.restart('n1');
+        await sleep(40 * SECOND);
+        return balances('ann', 'ben');
+      },
+    });
+    expect(result).toEqual([-5, 5]);
+  });
+
+  test('that was a reminder and has only read sees a later change', async () => {
+    let runs = 0;
+    async function onReminder(ctx) {
+      const stock = await ctx.call(labActor('stock'), 'get', null);
+      if (++runs === 1) await hang();
+      if (stock === 0) throw new Error('not yet');
+      ctx.state.n = stock;
+    }
+    const { result } = await bank({
+      operations: { start: (ctx) => ctx.reminders.set('ship', { afterMicros: 0 }) },
+      hooks: { onReminder },
+      async script({ call, until, world, sleep, balances }) {
+        await call('order', 'start');
+        for (const run of [1, 2]) {
+          await until(() => runs >= run);
+          await sleep(100_000);
+          world.kill('n1');
+          world.restart('n1');
+        }
+        await call('stock', 'pay', 5);
+        await sleep(60 * SECOND);
+        return balances('order');
+      },
+    });
+    expect(result).toEqual([5]);
+  });
+
   test('ends with a rejection, and is not listed', async () => {
     const refunding = async (ctx) => {
       await pay(ctx, 'ann', -30);
@@ -349,6 +418,72 @@ test('a record that is slower than any run is stored when it first returns', asy
   expect([result, eventsOf(eventLog, 'record.start').length]).toEqual([[7], 2]);
 });
 
+test('an operation whose only effect is a record stores its result, so that a lost response does not repeat it', async () => {
+  let mails = 0;
+  const { result } = await bank({
+    operations: { work: (ctx) => ctx.record('mail', () => ++mails) },
+    script({ call, judges, sleep }) {
+      judges.packet = ({ to }) => (to === 'c1' && mails > 0 ? { kind: 'drop' } : undefined);
+      void sleep(SECOND).then(() => (judges.packet = undefined));
+      return call('teller', 'work');
+    },
+  });
+  expect([result.result, mails]).toEqual([1, 1]);
+});
+
+test('code may catch the timeout of a call that has its own time limit', async () => {
+  const { result } = await bank({
+    operations: { hang, work: (ctx) => ctx.call(labActor('ann'), 'hang', null, { timeoutMicros: SECOND }).catch(({ code }) => code) },
+    script: ({ call }) => call('teller', 'work', null, { deadlineMicros: 5 * SECOND }),
+  });
+  expect(result.result).toBe('timeout');
+});
+
+test('a record without a function is rejected before anything is stored', async () => {
+  const { result } = await bank({ operations: { work: (ctx) => ctx.record('mail', 1) }, script: ({ call }) => call('teller', 'work') });
+  expect(outcomeOf(result)).toBe('error invalid-argument');
+});
+
+test('a repeat that joins a running request waits only until its own deadline', async () => {
+  const { result } = await bank({
+    operations: { hang },
+    async script({ call, access, sleep }) {
+      void call('teller', 'hang', null, { ...KEY, deadlineMicros: 20 * SECOND });
+      await sleep(SECOND);
+      const { runtime, dispatcher } = access();
+      const { clock } = runtime.platform;
+      let answer;
+      clock.after(0, async () => {
+        const named = { actor: labActor('teller'), request: KEY.requestId, operation: 'hang', payload: null, chosenId: true };
+        answer = await dispatcher.dispatch({
+          ...named,
+          chain: [],
+          hops: 0,
+          mayRepeat: true,
+          deadlineMicros: clock.monotonicMicros() + SECOND,
+        });
+      });
+      await sleep(2 * SECOND);
+      return answer;
+    },
+  });
+  expect(result).toMatchObject({ ok: false, error: { code: 'timeout', unsure: true } });
+});
+
+test('an actor whose only caller has given up during its activation still becomes idle', async () => {
+  let sleep;
+  const { eventLog } = await bank({
+    idleMicros: SECOND,
+    hooks: { onActivate: () => sleep(SECOND) },
+    async script(stage) {
+      sleep = (micros) => stage.access().runtime.platform.clock.sleep(micros);
+      await stage.call('teller', 'get', null, { deadlineMicros: SECOND / 2 });
+      await stage.sleep(5 * SECOND);
+    },
+  });
+  expect(eventsOf(eventLog, 'deactivate.start').map(({ body }) => body.reason)).toEqual(['idle']);
+});
+
 test('an error after an effect is reported even in the first run', async () => {
   const { eventLog } = await bank({
     operations: { work: (ctx, amount) => Promise.resolve(amount && pay(ctx, 'ann', amount)).then(() => Promise.reject(rejection('no'))) },
@@ -393,6 +528,64 @@ describe('an operation that can only fail again', { tags: 'slow' }, () => {
       },
     });
     expect(result).toEqual([expected, stalls]);
+  });
+
+  test.each([
+    [
+      'stops in order',
+      ({ world, sleep }) =>
+        sleep(0)
+          .then(() => world.stop('n1'))
+          .then(() => sleep(5 * SECOND))
+          .then(() => world.restart('n1')),
+      0,
+    ],
+    [
+      'is blocked beyond its lease',
+      ({ world, sleep }) =>
+        sleep(0)
+          .then(() => world.pause('n1'))
+          .then(() => sleep(8 * SECOND))
+          .then(() => world.resume('n1')),
+      1,
+    ],
+  ])('counts the runs in which its node is lost, if that %s', async (_, interrupt, stalls) => {
+    const { result } = await bank({
+      config: { invocationMicros: 60 * SECOND, drainMicros: SECOND },
+      operations: { work: (ctx) => pay(ctx, 'ann', -1).then(hang) },
+      async script(stage) {
+        await stage.call('teller', 'work', null, { ...KEY, deadlineMicros: SECOND });
+        for (let run = 0; run < 7; run++) {
+          await interrupt(stage);
+          await stage.sleep(20 * SECOND);
+        }
+        return (await stage.stalled.list()).filter(({ error }) => error.message.includes('nodes in a row')).length;
+      },
+    });
+    expect(result).toBe(stalls);
+  });
+
+  test('stalls if it is an interrupted reminder that returns without its calls, and is listed in the order of names', async () => {
+    const transfer = interruptedTransfer(() => undefined);
+    const { result } = await bank({
+      operations: {
+        async start(ctx) {
+          await ctx.reminders.set('rent', { afterMicros: 0 });
+          for (const name of ['audit', 'tax']) await ctx.reminders.set(name, { afterMicros: 3_600 * SECOND });
+        },
+        list: (ctx) => ctx.reminders.list(),
+      },
+      hooks: { onReminder: (ctx) => transfer(ctx, 30) },
+      async script({ call, until, eventLog, world, sleep, stalled }) {
+        await call('plan', 'start');
+        await until(() => eventsOf(eventLog, 'call.end').length > 0);
+        world.kill('n1');
+        world.restart('n1');
+        await sleep(20 * SECOND);
+        return [(await stalled.list()).map(({ error }) => error.code), (await call('plan', 'list')).result.map(({ name }) => name)];
+      },
+    });
+    expect(result).toEqual([['idempotency-mismatch'], ['audit', 'rent', 'tax']]);
   });
 
   test.each([
@@ -467,7 +660,7 @@ describe('an operation that can only fail again', { tags: 'slow' }, () => {
   ])('is listed if it is %s whose actor cannot be activated, and can be %s', async (kind, remedy, expected) => {
     let isBroken = false;
     const transfer = interruptedTransfer();
-    const { result } = await bank({
+    const { result, eventLog: events } = await bank({
       operations: { transfer, start: (ctx) => ctx.reminders.set('rent', { afterMicros: 0 }), list: (ctx) => ctx.reminders.list() },
       hooks: {
         onActivate: (ctx) => (isBroken && ctx.actor.id === 'teller' ? Promise.reject(new Error('bad hook')) : undefined),
@@ -491,6 +684,7 @@ describe('an operation that can only fail again', { tags: 'slow' }, () => {
     });
     expect(result.listed).toMatchObject([{ actor: 'lab:teller', error: { message: expect.stringContaining('bad hook') }, effectCount: 1 }]);
     expect(result.after).toEqual([undefined, expected, [], []]);
+    expect(eventsOf(events, 'work.fail').filter(({ body }) => body.work === 'wake').length).toBeGreaterThan(2);
   });
 
   test.each([
@@ -733,6 +927,26 @@ test('a call that merely waits behind a slow operation is no cycle', async () =>
     },
   });
   expect(eventsOf(eventLog, 'call.cycle')).toEqual([]);
+});
+
+test('a search for a cycle that cannot read the registry finds none', async () => {
+  let sleep;
+  const operations = { slow: () => sleep(8 * SECOND), relay: (ctx, [id, operation]) => ctx.call(labActor(id), operation, null) };
+  const { result } = await bank({
+    nodes: 3,
+    config: { placement: 'round-robin', storeMicros: SECOND },
+    operations,
+    async script(stage) {
+      ({ sleep } = stage);
+      const calls = [stage.call('a', 'relay', ['b', 'slow']), sleep(SECOND).then(() => stage.call('c', 'relay', ['a', 'add']))];
+      await sleep(1_200_000);
+      stage.judges.database = () => ({ kind: 'fail', code: databaseErrorCode.transactionTooOld, applied: false });
+      await sleep(2_500_000);
+      stage.judges.database = undefined;
+      return (await Promise.all(calls)).map(outcomeOf);
+    },
+  });
+  expect(result).toEqual(['ok', 'ok']);
 });
 
 describe('no call is dropped:', () => {
