@@ -195,7 +195,9 @@ describe('kelpie-node', () => {
     expect(child.errors()).toMatch(/actors\.0: expected .*no-actors\.mjs to export `actors`/);
   });
 
-  test('a call that an actor does not await is logged, and only other unhandled rejections end the node', { tags: 'full' }, async () => {
+  test('a failed call that an actor does not await is logged, and only other unhandled rejections end the node', {
+    tags: 'full',
+  }, async () => {
     await writeFile(
       join(folder, 'hasty.mjs'),
       `const other = { namespace: 'hasty', id: 'other' };
@@ -213,12 +215,15 @@ describe('kelpie-node', () => {
     const one = await cluster('hasty', ['n1'], { actors: ['hasty.mjs'] });
     const node = await one.start('n1');
     const client = await connect(one);
-    const errors = { outlive: 'is over', outliveFailure: 'out of stock', callItself: 'waits in this chain', outlast: 'out of stock' };
+    expect(await client.invoke(actorRef('hasty', 'outlive'), 'outlive', null)).toMatchObject({ kind: 'ok' });
+    const errors = { outliveFailure: 'out of stock', callItself: 'waits in this chain', outlast: 'out of stock' };
     for (const [operation, error] of Object.entries(errors)) {
       expect(await client.invoke(actorRef('hasty', operation), operation, null)).toMatchObject({ kind: 'ok' });
       const logged = await node.line(operation, (line) => line.includes(`the code of hasty:${operation} did not handle`), 20_000);
       expect(logged).toContain(error);
     }
+    // An operation waits for such a call, so one that succeeds is no error.
+    expect(node.lines.filter((line) => line.includes('the code of hasty:outlive did not handle'))).toEqual([]);
     void client.invoke(actorRef('hasty', 'h'), 'reject', null);
     expect(await node.ended).toBe(1);
   });
