@@ -137,6 +137,12 @@ const CASES = [
   ['e388dd63/project/saved/notes.min.json', 'reproduced'],
   ['e388dd63/project/saved/recorded.json', 'reproduced'],
   ['e388dd63/project/saved/rounds.json', 'reproduced'],
+  ['08499adb/project/saved/calls.json', 'reproduced'],
+  ['08499adb/project/saved/calls.min.json', 'reproduced', MORE],
+  ['08499adb/project/saved/composed.json', 'reproduced', OWN, MORE],
+  ['08499adb/project/saved/notes.min.json', 'reproduced', MORE],
+  ['08499adb/project/saved/recorded.json', 'reproduced', MORE],
+  ['08499adb/project/saved/redis-read-only.json', 'reproduced'],
 ];
 
 test('the table has every case of every release', () => {
@@ -223,6 +229,15 @@ const COMMANDS = [
   ],
   ['e388dd63', `races ./blog.races.js ${RACES}`, { code: 0, ...accepted(/^lost-update/) }],
   ['e388dd63', `${OWN} spec trace ~/events.jsonl`, allowed('KelpieSingleActivation')],
+  ['08499adb', 'replay ~/page.html', { code: 1, outcome: 'reproduced' }],
+  ['08499adb', 'report ~/storm-finished', { code: 1, passed: 5, failed: 7 }],
+  ['08499adb', `storm --scenario ./notes.sim.js --seeds 16 ${ONCE} --reruns 0 --out ~/storm-stopped --resume`, { code: 1, notRun: 0 }],
+  ...fullOnly(
+    ['08499adb', `${OWN} storm --seeds 3 ${ONCE} --out ~/storm-of-kelpie --resume`, { code: 0, passed: 3 }],
+    ['08499adb', `storm --scenario ./cache.sim.js --seeds 6 ${ONCE}`, ALL_ACCEPTED],
+    ['08499adb', `races ./blog.races.js ${RACES}`, { code: 0, ...accepted(/^lost-update/) }],
+    ['08499adb', `${OWN} spec trace ~/events.jsonl`, allowed('KelpieSingleActivation')],
+  ),
 ];
 
 test.each(COMMANDS)('%s: %s', (release, command, expected) => expect(run(release, command)).toMatchObject(expected));
