@@ -162,6 +162,7 @@ describe('a defined actor', () => {
     [{ state: undefined }, 'state of cart must be a function'],
     [{ state: { items: [] } }, 'state of cart must be a function'],
     [{ operations: undefined }, 'operations of cart must be an object'],
+    [{ version: null }, 'version of cart must be a number'],
     [{ stateSchema: { type: 'object' } }, 'stateSchema of cart is not a Standard Schema'],
   ])('is refused with the fields %j', (fields, message) => {
     expect(() => defineActor({ name: 'cart', state: () => null, operations: {}, ...fields } as never)).toThrow(message);

@@ -5,10 +5,13 @@ import { SECOND } from '../../core/time.js';
 import { eventsOf, lab, labActor } from '../fixtures/lab.js';
 import { Reminders } from '../reminders/reminders.js';
 import { span } from '../storage/keys.js';
+import { encodeRecord } from '../storage/sealed.js';
 import { readRange } from '../storage/store.js';
 import { KelpieError } from '../values/errors.js';
 import { utf8 } from '../values/json.js';
+import { repeatKeys } from './repeat-keys.js';
 import { stalledOperations } from './stalled-operations.js';
+import { decodeHeader } from './stored-journal.js';
 
 const KEY = { requestId: 'key' };
 const outcomeOf = (answer) => (answer.kind === 'ok' ? 'ok' : `${answer.kind} ${answer.error.code}`);
@@ -280,6 +283,22 @@ describe('an interrupted operation', () => {
     expect(result).toEqual([-30, 30]);
   });
 
+  test('is finished although a node of an earlier version has stored its journal without a state', async () => {
+    const { begin } = repeatKeys.journal({ actor: labActor('teller'), request: KEY.requestId, chain: [] });
+    const { result } = await bank({
+      operations: { transfer: interruptedTransfer() },
+      async script({ crashDuring, platform, sleep, balances }) {
+        await crashDuring('teller', 'transfer', 30);
+        await transact(platform.database, async (transaction) => {
+          transaction.set(begin, encodeRecord({ ...decodeHeader(await transaction.get(begin), 'journal'), state: undefined }));
+        });
+        await sleep(20 * SECOND);
+        return balances('ann', 'ben');
+      },
+    });
+    expect(result).toEqual([-30, 30]);
+  });
+
   test('is woken even if there are more than fit into one search', async () => {
     const tellers = ['a', 'b', 'c', 'd', 'e'];
     let hangs = true;
@@ -299,7 +318,7 @@ describe('an interrupted operation', () => {
     expect(result).toEqual([-5, 5]);
   });
 
-  test('that was a reminder and has only read sees a later change', async () => {
+  test.each([0, 3])('that was a reminder and has only read sees a later change, after %d epochs of outcomes', async (epochs) => {
     let runs = 0;
     async function onReminder(ctx) {
       const stock = await ctx.call(labActor('stock'), 'get', null);
@@ -308,13 +327,17 @@ describe('an interrupted operation', () => {
       ctx.state.n = stock;
     }
     const { result } = await bank({
+      config: { outcomeKeptMicros: 20 * SECOND, invocationMicros: 20 * SECOND },
       operations: { start: (ctx) => ctx.reminders.set('ship', { afterMicros: 0 }) },
       hooks: { onReminder },
       async script({ call, until, world, sleep, balances }) {
+        const write = () => call('stock', 'put', { key: 'seen', value: runs });
+        for (let epoch = 1; epoch <= epochs; epoch++) await write().then(() => sleep((epoch < epochs ? 25 : 15) * SECOND));
         await call('order', 'start');
         for (const run of [1, 2]) {
           await until(() => runs >= run);
           await sleep(100_000);
+          if (epochs > 0 && run === 1) await sleep(10 * SECOND).then(write);
           world.kill('n1');
           world.restart('n1');
         }
