@@ -18,7 +18,7 @@ async function inNode(work) {
     config: { invocationMicros: SECOND, drainMicros: SECOND },
     services: () => [{ name: 'test', start: (access) => void (runtime = access.runtime) }],
     async script({ until }) {
-      const journal = (duringSave = () => undefined) => {
+      const journal = (duringSave = (): unknown => undefined) => {
         const parts = { ...runtime.parts, fence: async () => void duringSave() };
         return new StoredJournal({ ...runtime, parts }, { actor }, CALL);
       };

@@ -366,7 +366,8 @@ describe('operators', () => {
     await ask('POST', '/v1/actors/lab/stalls/unstorable');
     await expect.poll(gauge).toBe('1');
     const [{ actor, request }] = (await ask('GET', '/v1/stalled')).body.operations;
-    expect((await ask('GET', `/v1/stalled?${new URLSearchParams({ actor, request })}`)).body.operations).toEqual([]);
+    const afterIt = new URLSearchParams({ actor, request }).toString();
+    expect((await ask('GET', `/v1/stalled?${afterIt}`)).body.operations).toEqual([]);
     await ask('POST', '/v1/stalled/drop', { actor, request });
     await expect.poll(gauge).toBe('0');
   });
