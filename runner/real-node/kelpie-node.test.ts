@@ -195,13 +195,9 @@ describe('kelpie-node', () => {
     expect(child.errors()).toMatch(/actors\.0: expected .*no-actors\.mjs to export `actors`/);
   });
 
-<<<<<<< Updated upstream
   test('a failed call that an actor does not await is logged, and only other unhandled rejections end the node', {
     tags: 'full',
   }, async () => {
-=======
-  test('a failed call that an actor does not await is logged, and only other unhandled rejections end the node', { tags: 'full' }, async () => {
->>>>>>> Stashed changes
     await writeFile(
       join(folder, 'hasty.mjs'),
       `const other = { namespace: 'hasty', id: 'other' };
