@@ -66,10 +66,15 @@ test.each([
     ['agents.peerTries', 1 / 4, 'agent-loop', {}],
     ['mailbox', 1 / 2, 'backpressure', NONE],
     ['mailbox', 2, 'backpressure', NONE],
-    ['nodeListMicros', 1 / 4, 'placement', NONE],
   ),
 ])('a node that ignores %s, by a factor of %d, fails %s', async (setting, factor, id, options) => {
   expect((await firstViolation(ignoring(id, setting, factor), options))?.seen).toContain(`it ignores ${setting}`);
+});
+
+test('a node that ignores nodeListMicros fails, where the difference exceeds the margin', { tags: 'full' }, async () => {
+  const scenario = ignoring('placement', 'nodeListMicros', 1 / 4);
+  const knobs = { ...scenario.knobs, nodeListMicros: { min: 2_000_000, max: 2_000_000, normal: 2_000_000 } };
+  expect((await firstViolation({ ...scenario, knobs }, NONE))?.seen).toContain('it ignores nodeListMicros');
 });
 
 test.each(['leaseGraceMicros', 'leaseSkewMicros'])('a node that serves through half of %s fails an assertion', async (setting) => {
@@ -156,7 +161,10 @@ describe('a node whose answers are right fails', () => {
   test('if only the commit of a repeated call looks for its outcome', { tags: 'full' }, async () => {
     const commit: KelpieParts['commit'] = (runtime, ...rest) => commitWrites({ ...runtime, parts: correctParts }, ...rest);
     const outcomes = { ...correctParts.outcomes, find: () => Promise.resolve(undefined) };
-    const violation = await firstViolation(withParts('ledger', { commit, outcomes }), only('network/loss'));
+    const scenario = withParts('ledger', { commit, outcomes });
+    // A finished operation that runs again may repeat an effect first.
+    const invariants = scenario.invariants.filter(({ id }) => id !== 'effects-happen-once');
+    const violation = await firstViolation({ ...scenario, invariants }, only('network/loss'));
     expect(violation).toMatchObject({ invariant: 'served-calls-do-not-run-again' });
   });
 

@@ -275,9 +275,10 @@ describe('list', () => {
     };
     const faults = JSON.parse(kelpie('list', 'faults', '--json').stdout) as readonly Row[];
     // The counts come from Kelpie's scenarios, which are no simulations and have neither TCP nor PostgreSQL.
+    // A fault that chooses steps from an earlier run has no counts either.
+    const choosing = ['crash/rare-steps', 'crash/during-recovery', 'network/stragglers'];
     const ofKelpie = faults.filter(
-      ({ id, needs }) =>
-        id !== 'crash/rare-steps' && !needs.some((need) => ['simulation', 'connections', 'postgres', 'redis'].includes(need)),
+      ({ id, needs }) => !choosing.includes(id) && !needs.some((need) => ['simulation', 'connections', 'postgres', 'redis'].includes(need)),
     );
     for (const { id, fired, hadEffect, scripted } of ofKelpie)
       expect({ id, shown: fired > 0 && hadEffect > 0 && hadEffect <= fired }).toEqual({ id, shown: !scripted });
