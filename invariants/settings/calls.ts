@@ -136,8 +136,36 @@ const forwardsWait: Rule = {
   },
 };
 
-/** The id of a call that `onActivate` or `onDeactivate` has begun, in any of its runs. A stopping node gives those a time of their own. */
-const OF_A_HOOK = /\.\d+\.[ad]\d*\//;
+/** A stopping node waits until it has no open call. It may give up sooner on those that it accepts afterwards, such as the calls of hooks. */
+const acceptedCallsMayFinish: Rule = {
+  id: WAITS,
+  what: 'lets accepted calls run',
+  unit: 'time',
+  start({ settings }, setting) {
+    const stops = new Map<string, { readonly begin: TraceEvent; open: number; acceptedLater: number }>();
+    const stopOf = (event: TraceEvent) => stops.get(localKey(event));
+    return {
+      on: {
+        'node.stop': ({ pending }, begin) => void stops.set(localKey(begin), { begin, open: pending, acceptedLater: 0 }),
+        'request.accept'(_, event) {
+          const stop = stopOf(event);
+          if (stop !== undefined) stop[stop.open > 0 ? 'open' : 'acceptedLater']++;
+          return undefined;
+        },
+        'request.answer'(_, event) {
+          const stop = stopOf(event);
+          if (stop !== undefined && stop.open > 0) stop.open--;
+          return undefined;
+        },
+        'node.leave'({ abandoned }, event) {
+          const stop = stopOf(event);
+          if (stop === undefined || abandoned <= stop.acceptedLater) return undefined;
+          return settings.atLeast(stop.begin, event, acceptedCallsMayFinish.what, { setting });
+        },
+      },
+    };
+  },
+};
 
 export const CALL_PROMISES = {
   invocationMicros: {
@@ -179,22 +207,7 @@ export const CALL_PROMISES = {
     atMost: [count(QUEUES, 'open calls from one actor', callsOfOneActor)],
     atLeast: { checkedBy: 'calls-take-their-time' },
   },
-  drainMicros: {
-    atMost: RETIRED,
-    atLeast: [
-      span({
-        id: WAITS,
-        what: 'lets accepted calls run',
-        from: { 'node.stop': () => 'stop' },
-        to: { 'node.leave': ({ abandoned }) => (abandoned === 0 ? undefined : 'stop') },
-        // A node does not wait for a call that a hook has left without awaiting it, or for one of an actor that it has lost.
-        cancel: {
-          'activate.drop': ({ codeRuns }) => (codeRuns === true ? 'stop' : undefined),
-          'request.answer': ({ request, outcome }) => (outcome === 'shutting-down' && OF_A_HOOK.test(request) ? 'stop' : undefined),
-        },
-      }),
-    ],
-  },
+  drainMicros: { atMost: RETIRED, atLeast: [acceptedCallsMayFinish] },
   storeMicros: {
     atMost: { checkedBy: 'waits-end-under-faults' },
     atLeast: [
