@@ -282,6 +282,12 @@ describe('faults', () => {
   });
 });
 
+test('a named fault is left out of a seed whose workload does not offer it', () => {
+  const narrowed: DrawableScenario = { ...scenario, optionsFor: () => ({ offers: ['process'] }) };
+  const { faults } = draw(0, narrowed, { faults: registry, only: ['network/loss', 'crash/kill'] });
+  expect(new Set(faults.map(({ id }) => id))).toEqual(new Set(['crash/kill']));
+});
+
 test('faults of single messages are not drawn where hosts have only connections', () => {
   const connected: DrawableScenario = { ...scenario, sendsDatagrams: false };
   const drawn = (one: DrawableScenario): ReadonlySet<string> =>
