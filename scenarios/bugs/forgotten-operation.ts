@@ -6,6 +6,6 @@ export const forgottenOperation = kelpieBug({
   summary: 'The new owner of an actor serves other calls before its interrupted operation',
   spec: { module: 'KelpieOperations', config: 'NotFirst' },
   violates: 'begun-operations-finish',
-  scenarios: ['composed', 'transfers'],
+  scenarios: ['composed'],
   parts: (correct) => ({ load: async (runtime, held) => ({ ...(await correct.load(runtime, held)), unfinished: [] }) }),
 });
