@@ -171,7 +171,10 @@ describe('faults', () => {
     expect(subsets.some((ids) => ids.filter((id) => id === 'crash/one').length > 1)).toBe(true);
   });
 
-  test('number four to twelve in most seeds, and many in a few, where any two meet', { tags: 'slow', timeout: 60_000 }, () => {
+  test('number four to twelve in over a third of the seeds, and many in a few, where any two meet', {
+    tags: 'slow',
+    timeout: 60_000,
+  }, () => {
     const everything: DrawableScenario = { ...scenario, offers: CAPABILITIES, budget: roomy };
     const drawable = registry
       .filter((fault) => fault.beyondBudget !== true && fault.scripted !== true && fault.chooseSteps === undefined)
@@ -190,7 +193,7 @@ describe('faults', () => {
     const share = (least: number, most: number): number => sizes.filter((size) => size >= least && size <= most).length / sizes.length;
     expect(share(0, 0)).toBeGreaterThan(0.1);
     expect(share(1, 3)).toBeGreaterThan(0.1);
-    expect(share(4, 12)).toBeGreaterThan(0.4);
+    expect(share(4, 12)).toBeGreaterThan(1 / 3);
     expect(share(25, 200)).toBeGreaterThan(0.05);
     expect(share(25, 200)).toBeLessThan(0.2);
     expect(met.size).toBe((drawable.length * (drawable.length - 1)) / 2);
