@@ -47,7 +47,7 @@ const COMMON = {
   hookTimeout: 120_000,
   tags: [{ name: 'slow' }, { name: 'full' }],
   // Each project, and each run, would transform the same sources again.
-  experimental: { fsModuleCache: true },
+  fsModuleCache: true,
   // The mode is part of the key of that cache.
   mode: 'test',
   // As in an installed package, which Vitest does not transform.
@@ -119,7 +119,7 @@ export default defineConfig(({ mode }) => ({
     // Vitest would leave one processor idle, which is half of a small machine. A project that inherited this would ignore `--maxWorkers`.
     maxWorkers: '100%',
     tags: COMMON.tags,
-    experimental: COMMON.experimental,
+    fsModuleCache: COMMON.fsModuleCache,
     reporters: ['default', ...(isInCi ? reportersOfCi(mode) : []), './tools/suite/closing-line.ts'],
     projects: configurationsOf(mode),
   },

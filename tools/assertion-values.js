@@ -2,7 +2,7 @@
  * Lets a failed assertion of Kelpie's runtime report the values that it compared. The build turns `emitter.assert(a <= b, ...)` into
  * `emitter.assert((a <= b) || emitter.compared({ a: () => a, b: () => b }), ...)`, which costs nothing while it holds, and moves no line.
  */
-import MagicString from 'magic-string';
+import { MagicString } from 'magic-string';
 import { parseSync, visitorKeys } from 'oxc-parser';
 
 const CALL = '.assert(';

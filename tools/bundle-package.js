@@ -88,7 +88,7 @@ async function bundle(root, out, entries, chunks, replaced) {
     splitting: true,
     format: 'esm',
     platform: 'node',
-    target: 'node20.19',
+    target: 'node26',
     packages: 'external',
     sourcemap: true,
     // The package ships the sources themselves, which keeps the maps quick to load.

@@ -2,7 +2,7 @@
 name: nightly
 on:
   schedule:
-    - cron: '17 2 * * *'
+    - cron: "17 2 * * *"
   workflow_dispatch:
 
 permissions:
@@ -26,7 +26,6 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        node: [24, 26]
         part: ${{ fromJSON(needs.parts.outputs.names) }}
     steps:
       - uses: actions/checkout@v7
@@ -43,7 +42,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3
       - run: bash .ci/full "${{ matrix.part }}"
         env:
-          NODE_LINE: ${{ matrix.node }}
+          NODE_LINE: 26
 
   bugs:
     runs-on: ubuntu-latest

@@ -28,7 +28,7 @@ function buildPorcupine(checkout: string, folder: string): void {
   copyFileSync(join(import.meta.dirname, '../../../bench/porcupine/measure.go'), join(folder, 'measure.go'));
   writeFileSync(
     join(folder, 'go.mod'),
-    `module measure\ngo 1.21\nrequire ${MODULE} v1.0.0\nreplace ${MODULE} => ${JSON.stringify(checkout)}\n`,
+    `module measure\ngo 1.27\nrequire ${MODULE} v1.0.0\nreplace ${MODULE} => ${JSON.stringify(checkout)}\n`,
   );
   execFileSync('go', ['build', '-mod=mod', '-o', 'measure'], { cwd: folder, stdio: 'inherit' });
 }
@@ -72,7 +72,7 @@ function rowOf(workload: Workload, folder: string): readonly string[] {
 
 const given = process.argv[2] ?? refuse(`the folder of Porcupine is missing; clone https://${MODULE} and name it after --`);
 if (!existsSync(join(given, 'test_data', 'jepsen'))) refuse(`${given} has no test_data/jepsen; name a checkout of https://${MODULE}`);
-if (spawnSync('go', ['version']).status !== 0) refuse('the command go does not run, and Porcupine needs it; install Go 1.21 or newer');
+if (spawnSync('go', ['version']).status !== 0) refuse('the command go does not run, and Porcupine needs it; install Go 1.27 or newer');
 const scratch = mkdtempSync(join(tmpdir(), 'kelpie-dst-porcupine-'));
 try {
   buildPorcupine(resolve(given), scratch);

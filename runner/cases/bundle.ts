@@ -93,7 +93,7 @@ export async function bundle(path: string): Promise<URL> {
       bundle: true,
       platform: 'node',
       format: 'esm',
-      target: 'node20',
+      target: 'node26',
       sourcemap: 'inline',
       sourcesContent: false,
       write: false,

@@ -19,8 +19,8 @@ interface PackageManager {
 
 const UNSAFE_IN_NAME = /[^\p{L}\p{N}_.-]+/gu;
 const NODE_MAJOR = Number.parseInt(process.versions.node, 10);
-/** Node 25 and later come without it. `--force` replaces the `yarn` that the runner has installed. */
-const COREPACK = NODE_MAJOR < 25 ? 'corepack enable' : 'npm install --global --force corepack && corepack enable';
+/** Node comes without it. `--force` replaces the `yarn` that the runner has installed. */
+const COREPACK = 'npm install --global --force corepack && corepack enable';
 
 const BEFORE_RECORDING = `      # Start the database of your tests here, and set their variables, as the job that runs them does.
       # The recording and the findings hold rows and tokens, so nothing is uploaded.

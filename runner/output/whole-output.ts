@@ -7,7 +7,7 @@ import { printError } from './print.js';
 
 /** If stdout is a file that cannot take all output, the command goes on to save its other results, and ends with exit code 2. */
 export function writeOutputWhole(): void {
-  // Pipes and terminals are sockets. Not `fstatSync`: after it has seen a pipe, Node 20 stops resolving the links that pnpm installs.
+  // Pipes and terminals are sockets.
   if ((process.stdout as object) instanceof Socket) return;
   let isCut = false;
   process.stdout._write = (chunk: Uint8Array, _encoding, done) => {

@@ -16,27 +16,15 @@ const COLLECTOR = [
   '--retain-maps-for-n-gc=20',
 ];
 
-/** Node 20 has no compiler between the baseline and the optimising one, which takes much of a short storm. */
-const COMPILER_OF_NODE_20 = [
-  '--always-sparkplug',
-  '--max-inlined-bytecode-size-cumulative=200',
-  '--no-turbo-loop-peeling',
-  '--no-flush-bytecode',
-  // A function has seen more kinds of objects by then, so it is compiled again less often.
-  '--interrupt-budget=250000',
-];
-
 /** Where all processors run threads of the pool, helpers of the collector wait for each other, and runs wait for the compiler. */
 const WITHOUT_HELPERS = ['--no-parallel-scavenge', '--no-concurrent-recompilation'];
 
-const ALWAYS = [...COLLECTOR, ...(process.versions.node.startsWith('20.') ? COMPILER_OF_NODE_20 : [])];
-
 /** For a process that runs while all processors are busy, such as that of the determinism checks of a storm. */
-export const BUSY_PROCESS_FLAGS: readonly string[] = [...ALWAYS, ...WITHOUT_HELPERS];
+export const BUSY_PROCESS_FLAGS: readonly string[] = [...COLLECTOR, ...WITHOUT_HELPERS];
 
 /** Call it before the threads start. @param own replace the usual values */
 export function tuneEngine(workers: number, own: readonly string[] = []): void {
-  for (const flag of ALWAYS) setFlagsFromString(flag);
+  for (const flag of COLLECTOR) setFlagsFromString(flag);
   if (workers >= availableParallelism()) for (const flag of WITHOUT_HELPERS) setFlagsFromString(flag);
   for (const flag of own) setFlagsFromString(flag);
 }

@@ -142,7 +142,8 @@ const CASES = [
   ['08499adb/project/saved/composed.json', 'reproduced', OWN, MORE],
   ['08499adb/project/saved/notes.min.json', 'reproduced', MORE],
   ['08499adb/project/saved/recorded.json', 'reproduced', MORE],
-  ['08499adb/project/saved/redis-read-only.json', 'reproduced'],
+  // `ioredis` sends its version to the server, and the case was saved with 6.0.0.
+  ['08499adb/project/saved/redis-read-only.json', 'drifted'],
 ];
 
 test('the table has every case of every release', () => {

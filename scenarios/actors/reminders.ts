@@ -48,7 +48,7 @@ export const reminders: Scenario<KelpieParts> = kelpieScenario({
     return { nodes: NODES, clients: 3, operations: operations.map(replaced) };
   },
   async verify(user, { operations }, days) {
-    const distantMicros = distantMicrosOf(operations as readonly AlarmOperation[]);
+    const distantMicros = distantMicrosOf(operations);
     if (distantMicros > 0) await days.sleep(distantMicros);
     await Promise.all(ALARMS.map((name) => user.waitUntilSilent(name)));
   },

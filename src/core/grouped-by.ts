@@ -1,11 +1,4 @@
-/** As `Map.groupBy`, which Node 20 lacks. The groups are in the order of their first items. */
+/** `Map.groupBy`, with a type that says that no group is empty. The groups are in the order of their first items. */
 export function groupedBy<T>(items: readonly T[], keyOf: (item: T) => string): ReadonlyMap<string, [T, ...T[]]> {
-  const groups = new Map<string, [T, ...T[]]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [item]);
-    else group.push(item);
-  }
-  return groups;
+  return Map.groupBy(items, (item) => keyOf(item)) as Map<string, [T, ...T[]]>;
 }

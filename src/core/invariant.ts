@@ -2,7 +2,7 @@
  * The contract of the catalogue: an invariant starts a checker that reads the trace event by event, so a stored run can be judged again.
  */
 import type { Micros, NodeId, ProgramEvent } from './ports.js';
-import type { Caveat, Judgement, Violation } from './run.js';
+import type { Caveat, Violation } from './run.js';
 import type { TraceEvent, WorldEvent } from './trace.js';
 
 /** What a checker reports. The run adds which invariant it was. */
@@ -96,8 +96,6 @@ export const invariantsWith = (invariants: readonly Invariant[], keeps: (id: str
     if (kept.length === 0) return [];
     return kept.length === idsOf(invariant).length ? [invariant] : [{ ...invariant, ...invariant.rows?.only(keeps) }];
   });
-
-export type { Judgement };
 
 /** Few are enough to understand a violation. */
 const WITNESSES_MAX = 8;

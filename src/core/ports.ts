@@ -82,17 +82,7 @@ export interface Transport {
 
 /** Why a disk operation failed, by its POSIX name. */
 export type DiskErrorCode =
-  | 'EIO'
-  | 'ENOSPC'
-  | 'EROFS'
-  | 'ENOENT'
-  | 'EEXIST'
-  | 'EMFILE'
-  | 'EBADF'
-  | 'EINVAL'
-  | 'EISDIR'
-  | 'ENOTDIR'
-  | 'ENOTEMPTY';
+  'EIO' | 'ENOSPC' | 'EROFS' | 'ENOENT' | 'EEXIST' | 'EMFILE' | 'EBADF' | 'EINVAL' | 'EISDIR' | 'ENOTDIR' | 'ENOTEMPTY';
 
 /** How a file is opened: `read` (must exist), `write` (read and write, created when absent), `create` (must not exist). */
 export type OpenMode = 'read' | 'write' | 'create';

@@ -55,16 +55,7 @@ export type PacketVerdict =
   | { readonly kind: 'hold' };
 
 export type DiskOperation =
-  | 'open'
-  | 'read'
-  | 'write'
-  | 'truncate'
-  | 'sync'
-  | 'rename'
-  | 'remove'
-  | 'make-directory'
-  | 'list'
-  | 'sync-directory';
+  'open' | 'read' | 'write' | 'truncate' | 'sync' | 'rename' | 'remove' | 'make-directory' | 'list' | 'sync-directory';
 
 export interface DiskEvent {
   readonly seam: 'disk';

@@ -381,7 +381,7 @@ export const nodeEnvironment: Environment = {
 /** For a scenario whose runs must not depend on the version of Node. Versions differ in `fetch`, in HTTP chunks and in `process.version`. */
 export const pinnedEnvironment: Environment = {
   ...nodeEnvironment,
-  program: programStarter({ version: 'v20.19.0' }),
+  program: programStarter({ version: 'v26.0.0' }),
   attach(process) {
     ownOf(process).isPinned = true;
     return nodeEnvironment.attach(process);

@@ -17,7 +17,7 @@ function without(owner: object, name: string): () => void {
 test('a Node whose internals have changed is refused, with the parts and a remedy', () => {
   const restores = [without(net.Server.prototype, '_listen2'), without(http.OutgoingMessage.prototype, '_storeHeader')];
   try {
-    expect(declare).toThrow(/rely on: the handles of sockets, the headers of HTTP messages; use Node 20, 22, 24 or 26/);
+    expect(declare).toThrow(/rely on: the handles of sockets, the headers of HTTP messages; use Node 26/);
     expect(describeRaces).toThrow(/rely on: the handles of sockets/);
   } finally {
     for (const restore of restores) restore();

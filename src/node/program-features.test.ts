@@ -244,9 +244,8 @@ test.each(['fail()', 'setTimeout(fail, 1000)'])("pino's last line before %s is n
 });
 
 const entryWithPackages = (text: string) => join(projectWith({ 'main.mjs': text, ...PACKAGES }), 'main.mjs');
-const isOldNode = Number.parseInt(process.versions.node, 10) < 24;
 // .ci/setup installs it.
-const hasSqlite = !isOldNode && existsSync('node_modules/better-sqlite3');
+const hasSqlite = existsSync('node_modules/better-sqlite3');
 
 test.runIf(hasSqlite)('each process has the error class of its own better-sqlite3, which opens no real file', async () => {
   const entry = entryWithPackages(`import Database from 'better-sqlite3';
@@ -301,7 +300,7 @@ test.runIf(hasSqlite).each([
   expect(lines).toEqual(['14:00:00', '11:00:00', '12:00:00', 'null']);
 });
 
-test.skipIf(isOldNode)('two processes share a database of SQLite, whose timediff has the simulated time', async () => {
+test('two processes share a database of SQLite, whose timediff has the simulated time', async () => {
   const entry = entryWithPackages(`import { fork } from 'node:child_process';
     import { once } from 'node:events';
     import { DatabaseSync } from 'node:sqlite';

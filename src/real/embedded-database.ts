@@ -18,7 +18,6 @@ import {
   type TransactionOptions,
 } from '../core/ports.js';
 import { ClientTransaction } from '../database-client/transaction.js';
-import { type Deferred, deferred } from './deferred.js';
 import { EmbeddedConnection } from './embedded/connection.js';
 import { floorKey, formatKey, readNumber, versionKey, writeNumber } from './embedded/meta.js';
 import { type OpenStore, openStore, PAGE_BYTES } from './embedded/open-store.js';
@@ -69,7 +68,7 @@ export function openEmbeddedDatabase(options: EmbeddedDatabaseOptions): Database
   }
 }
 
-interface WaitingCommit extends Deferred<CommitOutcome> {
+interface WaitingCommit extends PromiseWithResolvers<CommitOutcome> {
   readonly request: CommitRequest;
 }
 
@@ -136,7 +135,7 @@ class EmbeddedDatabase implements Database, TransactionStore {
         `${COMMITS_WAITING_MAX} commits are waiting for the disk, which is the limit; try again later`,
       );
     }
-    const waiting = { request, ...deferred<CommitOutcome>() };
+    const waiting = { request, ...Promise.withResolvers<CommitOutcome>() };
     this.#waiting.push(waiting);
     this.#committing ??= this.#commitAll();
     return waiting.promise;

@@ -74,7 +74,7 @@ export class Connection {
     this.#clock = clock;
     socket.setNoDelay(true);
     socket.setKeepAlive(true, KEEP_ALIVE_MILLIS);
-    socket.on('data', (bytes) => this.#take(bytes));
+    socket.on('data', (bytes: Buffer) => this.#take(bytes));
     socket.on('drain', () => this.#drained());
     socket.on('error', (error: NodeJS.ErrnoException) => {
       const refusal = HUNG_UP.has(error.code) ? this.#likelyRefusal() : undefined;

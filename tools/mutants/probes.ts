@@ -2,7 +2,7 @@
  * Probes count what a run does with each condition and block of a file. Each has three counters: true or entered, false, and a comparison of
  * equal operands. They tell which branches a storm reaches, and in which of its seeds a mutant can change a value.
  */
-import MagicString from 'magic-string';
+import { MagicString } from 'magic-string';
 import type { Node } from 'oxc-parser';
 
 export const TRUE = 0;

@@ -11,9 +11,6 @@ const MAY_SKIP: readonly string[] = [
   'FDB_CLUSTER_FILE is not set',
   // It has a step of its own in .ci/full.
   'the server at KELPIE_DST_LLAMA_SERVER',
-  'needs a Node with Temporal',
-  // Node 20 lacks it.
-  'util.getCallSites',
   // Root may write anywhere, and only root may mount.
   isRoot ? 'refuses a folder without write permission' : 'on a small disk',
 ];

@@ -31,12 +31,9 @@ const by = (findings: readonly Finding[], id: string): Finding | undefined => fi
 
 describe('doctor', () => {
   test.each([
-    ['20.18.3', false],
-    ['20.19.0', true],
-    ['21.7.3', false],
-    ['22.11.0', false],
-    ['22.12.0', true],
-    ['24.0.0', true],
+    ['24.24.0', false],
+    ['26.0.0', true],
+    ['27.1.0', true],
   ])('accepts Node.js %s: %s', async (nodeVersion, found) => {
     expect(by(await examine({ ...nothing, nodeVersion }), 'node')?.found).toBe(found);
   });
@@ -47,7 +44,7 @@ describe('doctor', () => {
       expect(by(findings, id)).toMatchObject({ found: false, version: '', remedy: expect.stringMatching(/./) as string });
       expect(by(findings, id)?.problem).not.toBe('');
     }
-    expect(by(findings, 'node')?.problem).toBe('this is Node.js 18.20.0, and kelpie-dst needs 20.19+ or 22.12+');
+    expect(by(findings, 'node')?.problem).toBe('this is Node.js 18.20.0, and kelpie-dst needs 26 or later');
     const text = doctorText(findings, false);
     expect(text).toMatch(/^java +missing +for the model checker TLC\n +spawn java ENOENT\n +to install it: apt install/m);
     expect(text).toMatch(/^node +MISSING/m);

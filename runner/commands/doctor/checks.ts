@@ -59,10 +59,8 @@ interface Check {
   look(host: Host): Promise<string>;
 }
 
-/** The oldest minor version of each major version that has one. Both can `require` an ES module, and Node.js 21 cannot. */
-const NODE_MINOR_MIN: Readonly<Record<number, number>> = { 20: 19, 21: Infinity, 22: 12 };
-const NODE_MAJOR_MIN = 20;
-const NODE_VERSIONS = '20.19+ or 22.12+';
+const NODE_MAJOR_MIN = 26;
+const NODE_VERSIONS = `${NODE_MAJOR_MIN} or later`;
 
 /** The first version number in the output of a program. */
 const versionIn = (text: string): string => /\d+(?:\.\d+)+(?:[-+_.]\w+)*/.exec(text)?.[0] ?? text.trim().split('\n')[0] ?? '';
@@ -106,8 +104,7 @@ const CHECKS: readonly Check[] = [
     purpose: 'everything',
     remedy: `install Node.js ${NODE_VERSIONS}`,
     look: async ({ nodeVersion }) => {
-      const [major = 0, minor = 0] = nodeVersion.split('.').map(Number);
-      if (major >= NODE_MAJOR_MIN && minor >= (NODE_MINOR_MIN[major] ?? 0)) return nodeVersion;
+      if (Number.parseInt(nodeVersion, 10) >= NODE_MAJOR_MIN) return nodeVersion;
       throw new Error(`this is Node.js ${nodeVersion}, and kelpie-dst needs ${NODE_VERSIONS}`);
     },
   },

@@ -11,7 +11,6 @@ import type { Awaiting } from '../../../src/core/observed.js';
 import type { Micros, NodeId } from '../../../src/core/ports.js';
 import type { StepKind } from '../../../src/core/steps.js';
 import { type Author, FRAMES_DEEP, PLATFORM, positionOf, USER } from '../../../src/node/call-sites.js';
-import { enableWithoutPromises } from '../../../src/sim/guard/escapes.js';
 import { framesBelow, running, unguarded } from '../../../src/sim/guard/gate.js';
 import { headOf, topicOfBytes } from '../../../src/sim/injection/step-labels.js';
 import { stackHere, userLine } from '../source-lines.js';
@@ -173,7 +172,7 @@ export class CallOrigins {
       trackPromises: false,
     };
     const hook = createHook(callbacks);
-    enableWithoutPromises(hook);
+    hook.enable();
     this.#stop = () => {
       hook.disable();
       stopPromises();

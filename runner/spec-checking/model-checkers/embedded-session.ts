@@ -81,7 +81,7 @@ export class EmbeddedSession {
     }, bounds.seconds * 1_000);
     signal?.addEventListener('abort', this.#abort);
     this.#worker.on('message', (reply: Reply) => this.#answer(reply));
-    this.#worker.on('error', (error) => this.#fail(this.#crashed(error.message)));
+    this.#worker.on('error', (error: Error) => this.#fail(this.#crashed(error.message)));
     this.#worker.on('exit', (code) => this.#fail(this.#crashed(`its thread ended with code ${code}`)));
   }
 

@@ -76,8 +76,7 @@ export const kvModel: SequentialModel<Json, KvInput, Json> = {
 };
 
 export type ListInput =
-  | { readonly kind: 'append'; readonly key: string; readonly value: Json }
-  | { readonly kind: 'read'; readonly key: string };
+  { readonly kind: 'append'; readonly key: string; readonly value: Json } | { readonly kind: 'read'; readonly key: string };
 
 /** Append-only lists by key. Append returns null, read the whole list. */
 export const listAppendModel: SequentialModel<readonly Json[], ListInput, Json> = {

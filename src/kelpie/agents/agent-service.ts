@@ -26,8 +26,7 @@ export interface AgentCallOptions {
 
 /** `error`: it has not taken effect. `unknown`: it may have taken effect, or may still. */
 export type AgentResult<T> =
-  | { readonly kind: 'ok'; readonly result: T }
-  | { readonly kind: 'error' | 'unknown'; readonly error: KelpieError };
+  { readonly kind: 'ok'; readonly result: T } | { readonly kind: 'error' | 'unknown'; readonly error: KelpieError };
 
 /** An agent and its version. `incarnation` distinguishes agents that had the same id, `version` counts its changes. */
 export interface AgentStamp {

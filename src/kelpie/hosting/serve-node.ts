@@ -14,7 +14,6 @@ import type { InputScope } from '../repeats/input.js';
 import { type StalledOperations, stalledOperations } from '../repeats/stalled-operations.js';
 import { SandboxNode } from '../sandboxes/sandbox-node.js';
 import type { Micros, NodeId } from '../../core/ports.js';
-import { deferred } from '../../real/deferred.js';
 import type { StopOutcome } from '../../real/lifecycle.js';
 import type { NodeConfig } from '../../real/node-config.js';
 import type { RealPlatform } from '../../real/platform.js';
@@ -80,7 +79,7 @@ export async function serveNode(
   const front = await openFront?.(platform, waitingBytesMax);
   const peers = Object.keys(config.peers);
   const storeCheck = new StoreCheck(peers);
-  const firstJoin = deferred<boolean>();
+  const firstJoin = Promise.withResolvers<boolean>();
   const onStanding = (isMember: boolean): void => {
     if (front !== undefined) front.isMember = isMember;
     firstJoin.resolve(isMember);

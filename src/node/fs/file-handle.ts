@@ -139,8 +139,7 @@ export class FileHandle extends EventEmitter {
     });
   }
 
-  /** `Symbol.asyncDispose`, which Node 20 defines and the language does not yet. */
-  async [(Symbol as { readonly asyncDispose?: symbol }).asyncDispose ?? Symbol.for('asyncDispose')](): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
   }
 

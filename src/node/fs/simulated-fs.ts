@@ -150,7 +150,8 @@ export function simulatedFs({ disk, clock, workingDirectory, installed = {}, hol
     },
     realpath: Object.assign(forms.withCallback(realpath), { native: forms.withCallback(nativeRealpath) }),
     realpathSync: Object.assign(forms.immediate(realpath), { native: forms.immediate(nativeRealpath) }),
-    openAsBlob: async (path: unknown, options?: { readonly type?: string }) => new Blob([await forms.run(readFile(path))], options),
+    openAsBlob: async (path: unknown, options?: { readonly type?: string }) =>
+      new Blob([(await forms.run(readFile(path))) as Buffer<ArrayBuffer>], options),
     ...watchers,
     _toUnixTimestamp: (time: unknown) => timeOf(time, wallMicros()) / 1_000_000,
     ...constants,

@@ -24,7 +24,12 @@ export function makeNative<Socket extends object>(given: Socket): Socket {
     if (typeof value === 'function' && name !== 'constructor') override(native, name, (value as () => unknown).bind(handle));
   }
   for (const name of FIELDS)
-    Object.defineProperty(native, name, { get: () => handle[name], set: (value) => Reflect.set(handle, name, value) });
+    Object.defineProperty(native, name, {
+      get: () => handle[name],
+      set(value) {
+        Reflect.set(handle, name, value);
+      },
+    });
   Object.assign(native, {
     [keyOf('owner')]: socket,
     onread: handle.onread,

@@ -6,7 +6,7 @@
 import { createHook } from 'node:async_hooks';
 import { Attached } from '../../core/attached.js';
 import type { RunningProcess } from '../../core/environment.js';
-import { enableWithoutPromises, excuse } from '../../sim/guard/escapes.js';
+import { excuse } from '../../sim/guard/escapes.js';
 import { running, unguarded } from '../../sim/guard/gate.js';
 import { keyOf, override } from '../net/internals.js';
 import { afterRun } from '../previous-run.js';
@@ -119,7 +119,7 @@ const hook = createHook({
     reading.depth--;
   },
   trackPromises: false,
-} as Parameters<typeof createHook>[0]);
+});
 
 function stopWatching(): void {
   hook.disable();
@@ -131,5 +131,5 @@ function stopWatching(): void {
 export function expectSessions(process: RunningProcess): void {
   if (natives.get(process.ambient) !== undefined) return;
   natives.set(process.ambient, new Natives(process));
-  unguarded(() => enableWithoutPromises(hook));
+  unguarded(() => hook.enable());
 }

@@ -114,12 +114,7 @@ export function nodesSource(): string {
   return source;
 }
 
-/** The default buffer of a stream is smaller in Node 20, where a large body would pause its socket. */
-const pinnedSource = (): string =>
-  readFileSync(join(findRoot(), 'dist', 'fetch.cjs'), 'utf8').replace(
-    'Readable({ read: resume })',
-    'Readable({ read: resume, highWaterMark: 65536 })',
-  );
+const pinnedSource = (): string => readFileSync(join(findRoot(), 'dist', 'fetch.cjs'), 'utf8');
 
 interface Source {
   readonly evaluate: Evaluate;

@@ -2,7 +2,7 @@
 import dns from 'node:dns';
 import fs from 'node:fs';
 import os from 'node:os';
-import util, { getSystemErrorMap } from 'node:util';
+import { getSystemErrorMap } from 'node:util';
 import zlib from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
 import { withRealPaths, withSeenPaths } from '../../sim/hosts/stack-paths.js';
@@ -82,7 +82,7 @@ test('gzip of Windows gets the header of Linux', () => {
   expect(zlib.gunzipSync(bytes).toString()).toBe('text');
 });
 
-test.runIf('getCallSites' in util)('util.getCallSites has only frames of the program, on the simulated disk', async () => {
+test('util.getCallSites has only frames of the program, on the simulated disk', async () => {
   const lines = await printed({
     'main.mjs': `import { getCallSites } from 'node:util';
       const where = () => getCallSites().map((site) => site.scriptName + ':' + site.lineNumber);

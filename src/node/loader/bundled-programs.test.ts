@@ -72,7 +72,7 @@ test.each<readonly [string, string, Files?]>([
   const root = projectWith({ ...FILES, ...more, [name]: source });
   const entry = join(root, name);
   const outfile = join(root, 'bundle.cjs');
-  buildSync({ entryPoints: [entry], outfile, bundle: true, platform: 'node', target: 'node20', logLevel: 'silent' });
+  buildSync({ entryPoints: [entry], outfile, bundle: true, platform: 'node', target: 'node26', logLevel: 'silent' });
   const output = outputInNode(outfile);
   expect(output).not.toBe('');
   expect(await hosted(entry)).toEqual({ output, hasCaveat: name.endsWith('js') && outputInNode(entry) !== output });

@@ -47,7 +47,7 @@ export class Bundling {
       bundle: true,
       platform: 'node',
       format: this.#format,
-      target: 'node20',
+      target: 'node26',
       // Node's own import would load the real module, in real time.
       supported: { 'dynamic-import': false },
       external: this.#external,

@@ -12,7 +12,6 @@ export const needsCompiler = (path: string): boolean => /\.(?:[cm]?ts|[jt]sx)$/.
 
 /** Whether Node loads TypeScript depends on its version and flags. */
 const IMPORTABLE = /(?:\.[cm]?[jt]s|\.json|\/\.?[^./]+)$/;
-const HAS_ASSERT = Number.parseInt(process.versions.node, 10) < 22;
 
 export interface Import extends WrittenImport {
   /** A package or a path, without a query. */
@@ -35,7 +34,7 @@ function remedyOf(project: Project, { name, from, found, json, takesName }: Impo
   if (!isExact && project.resolve(name, from, 'exact') === undefined) return `name the file ${posix.basename(found)} in full`;
   if (!IMPORTABLE.test(found)) return `import no ${posix.extname(found)} file`;
   if (!found.endsWith('.json')) return undefined;
-  if (json !== 'with' && !(json === 'assert' && HAS_ASSERT)) return "add `with { type: 'json' }`";
+  if (json !== 'with') return "add `with { type: 'json' }`";
   return takesName?.() === true ? 'import only its default export' : undefined;
 }
 

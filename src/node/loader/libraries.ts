@@ -23,7 +23,7 @@ const LOADERS: { readonly [Name in keyof Libraries]: () => unknown } = {
   'cjs-module-lexer': () => require('cjs-module-lexer'),
   esbuild: () => require('esbuild'),
   'get-tsconfig': () => require('get-tsconfig'),
-  'magic-string': () => require('magic-string'),
+  'magic-string': () => (require('magic-string') as typeof import('magic-string')).default,
   'oxc-parser': () => require('oxc-parser'),
   'oxc-resolver': () => require('oxc-resolver'),
   'oxc-transform': () => require('oxc-transform'),

@@ -131,9 +131,7 @@ const PROJECTS: Readonly<Record<string, Files>> = {
 test.each(Object.entries(PROJECTS))('as in Node: %s', async (_name, files) => {
   const entry = join(projectWith(files), Object.keys(files)[0] ?? '');
   const real = execFileSync(process.execPath, ['--no-warnings', entry], { encoding: 'utf8', env: {} });
-  // This release takes a module with top-level await for a cycle.
-  const corrected = process.version === 'v20.19.0' ? real.replace('RangeError\nERR_REQUIRE_CYCLE', 'RangeError\nERR_REQUIRE_ASYNC') : real;
-  expect(await printedBy(entry)).toEqual(corrected.trimEnd().split('\n'));
+  expect(await printedBy(entry)).toEqual(real.trimEnd().split('\n'));
 });
 
 const tsconfig = (compilerOptions: object) => JSON.stringify({ compilerOptions });

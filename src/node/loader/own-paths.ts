@@ -5,7 +5,7 @@ import { pathToFileURL } from '../linux/file-urls.js';
 
 const DRIVE = /^[a-z]:/i;
 
-const ownPlatform = (original: path.PlatformPath, directory: () => string): path.PlatformPath => {
+const ownPlatform = (original: typeof path, directory: () => string): typeof path => {
   const resolve = (...parts: string[]): string => {
     const resolved = original.resolve(directory(), ...parts);
     // On Windows, `path.win32` adds the real drive.
@@ -15,7 +15,7 @@ const ownPlatform = (original: path.PlatformPath, directory: () => string): path
 };
 
 /** The module `path`. Simulated machines have POSIX paths. */
-export function pathsFrom(directory: () => string): path.PlatformPath {
+export function pathsFrom(directory: () => string): typeof path {
   const posix = ownPlatform(path.posix, directory);
   const win32 = ownPlatform(path.win32, directory);
   const toNamespacedPath = (name: string): string => {

@@ -39,7 +39,7 @@ const sources = new Map<string, readonly string[]>();
 
 /** The files that the map of a bundle leads to. */
 export function sourcesIn(bundle: string): readonly string[] {
-  const known = sources.get(bundle) ?? (mapOf(bundle)?.payload.sources ?? []).map((source) => resolve(dirname(bundle), source));
+  const known = sources.get(bundle) ?? (mapOf(bundle)?.payload.sources ?? []).map((source) => resolve(dirname(bundle), source ?? ''));
   sources.set(bundle, known);
   return known;
 }

@@ -87,7 +87,7 @@ export function toJavaScript(
     sourcesContent: false,
     platform: 'node',
     // The oldest version that is supported, so that a program is the same on all.
-    target: 'node20',
+    target: 'node26',
     // Frameworks take names of tables and routes from classes.
     keepNames: true,
     logLevel: 'silent',

@@ -4,7 +4,7 @@ import { UsageError } from '../../core/usage-error.js';
 import { unguarded } from '../../sim/guard/gate.js';
 import { SYSTEM_ERRORS } from '../linux/system-errors.js';
 
-export const OTHER_NODE_REMEDY = 'use Node 20, 22, 24 or 26, or update kelpie-dst';
+export const OTHER_NODE_REMEDY = 'use Node 26, or update kelpie-dst';
 
 export function changedInNode(part: string): never {
   throw new UsageError(`Node ${process.version} has changed ${part}, which the simulated network needs; ${OTHER_NODE_REMEDY}`);
@@ -18,7 +18,7 @@ export const symbolOf = (target: object, description: string): symbol | undefine
   Object.getOwnPropertySymbols(target).find((symbol) => symbol.description === description);
 
 const sampleHandle = {};
-const sample = new net.Socket({ handle: sampleHandle, manualStart: true } as net.SocketConstructorOpts);
+const sample = new net.Socket({ handle: sampleHandle, manualStart: true } as unknown as net.SocketConstructorOpts);
 
 const KEYS = {
   /** Of a handle: its socket or server. */

@@ -25,8 +25,6 @@ const LIBUV_PROBES = { intervalSeconds: 1, count: 10 } as const;
 /** Linux rejects a delay of 0, and keeps its defaults (tcp(7)). */
 const LINUX_KEEP_ALIVE: KeepAlive = { idleMicros: 7_200 * SECOND, intervalMicros: 75 * SECOND, probes: 9 };
 const CODES = { refused: 'ECONNREFUSED', reset: 'ECONNRESET', timeout: 'ETIMEDOUT', closed: 'EPIPE' } as const;
-/** Node 20 reports no error for a write that `destroy` has cut off. */
-const REPORTS_CANCELLED = Number.parseInt(process.versions.node, 10) > 20;
 
 type WriteCallback = (error?: NodeJS.ErrnoException | null) => void;
 type WriteGeneric = (this: net.Socket, isMany: boolean, data: unknown, encoding: BufferEncoding, callback: WriteCallback) => void;
@@ -426,7 +424,7 @@ export class SocketHandle implements TcpHandler {
     this.#updateHold();
     if (closed === undefined && writing === undefined) return;
     const finish = (): void => {
-      writing?.(REPORTS_CANCELLED ? systemError('ECANCELED', 'write') : null);
+      writing?.(systemError('ECANCELED', 'write'));
       closed?.();
     };
     (this.#isAbandoned ? running() : this.process.ambient)?.after(0, () => this.#context.runInAsyncScope(finish), 'close');

@@ -14,8 +14,7 @@ const FRAMES_SHOWN = 10;
 /** Enough that the frames left out never push out one that is shown. */
 const FRAMES_CAPTURED = 30;
 
-/** Absent on Node 20. */
-const NODES_CALL_SITES = Reflect.get(util, 'getCallSites') as ((...args: unknown[]) => unknown) | undefined;
+const NODES_CALL_SITES = util.getCallSites as (...args: unknown[]) => unknown;
 
 const isOfNode = (site: NodeJS.CallSite): boolean => !/^(?:file:|\/|[a-z]:\\)/i.test(site.getFileName() ?? '');
 
@@ -105,7 +104,6 @@ function describedSite(site: NodeJS.CallSite, places: Places): object {
 
 /** `util.getCallSites` does not go through `Error.prepareStackTrace`. */
 export function ownCallSites(patches: Patches, places: Places): void {
-  if (NODES_CALL_SITES === undefined) return;
   const getCallSites = (...args: unknown[]): readonly object[] => {
     // Node checks the arguments.
     loading(() => NODES_CALL_SITES(...args));

@@ -7,7 +7,7 @@ import { refusalOf } from '../refusals.js';
 import { absolutePath, databaseFile } from './database-files.js';
 import { refuseRealFiles, simulateFunctions, WITHOUT_SYNC } from './sql-functions.js';
 
-/** What is used of the module. The types of Node 20 do not have it. */
+/** What is used of the module. */
 export interface Sqlite {
   readonly DatabaseSync: new (location: string, options: DatabaseSyncOptions) => DatabaseSync;
 }

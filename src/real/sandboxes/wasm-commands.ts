@@ -121,7 +121,7 @@ export class WasmCommands implements CommandRunner {
             return fail('not-started', `could not be started: ${message.why}`);
         }
       });
-      thread.on('error', (error) => fail('not-started', `could not be run: ${error.message}`));
+      thread.on('error', (error: Error) => fail('not-started', `could not be run: ${error.message}`));
     });
   }
 }

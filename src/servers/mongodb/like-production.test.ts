@@ -53,7 +53,7 @@ const ACTS: Readonly<Record<string, Act>> = {
   'the score in a group': aggregating({ $match: TEXT }, { $group: { _id: null, sum: { $sum: SCORE } } }),
   'the score in a facet': aggregating({ $match: TEXT }, { $facet: { all: [{ $project: { score: SCORE } }, BY_ID] } }),
   'the score after $sample': aggregating({ $match: TEXT }, { $sample: { size: 5 } }, { $project: { score: SCORE } }, BY_ID),
-  'the score in find': (posts) => posts.find(TEXT, { projection: { score: SCORE }, sort: { score: SCORE } as never }).toArray(),
+  'the score in find': (posts) => posts.find(TEXT, { projection: { score: SCORE }, sort: { score: SCORE } }).toArray(),
   'the distance after $graphLookup': aggregating(
     { $geoNear: { near: [0, 0], distanceField: 'far' } },
     { $graphLookup: { from: 'posts', startWith: '$parent', connectFromField: 'parent', connectToField: '_id', as: 'up.all' } },

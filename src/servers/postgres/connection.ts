@@ -80,7 +80,7 @@ export class Connection {
     const connection = handleOf(socket)?.connection;
     connection?.keepWritesApart();
     this.#lostClient = new LostClient(connection, shared.process.ambient);
-    socket.on('data', (bytes) => this.#receive(bytes));
+    socket.on('data', (bytes: Buffer) => this.#receive(bytes));
     // A connection that broke is closed, and its client connects again.
     socket.on('error', () => undefined);
     socket.on('close', () => this.#close());

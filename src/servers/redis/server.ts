@@ -97,7 +97,7 @@ function serve(state: RedisState, server: net.Server, socket: net.Socket): void 
   const idleMicros = state.settings.values['tcp-keepalive'] * 1_000_000;
   connection?.keepWritesApart();
   if (idleMicros > 0) connection?.keepAlive({ idleMicros, intervalMicros: Math.ceil(idleMicros / PROBES), probes: PROBES });
-  socket.on('data', (bytes) => session.receive(bytes));
+  socket.on('data', (bytes: Buffer) => session.receive(bytes));
   // A connection that broke is closed, and its client connects again.
   socket.on('error', () => undefined);
   socket.on('close', () => session.close());

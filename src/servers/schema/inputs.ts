@@ -11,8 +11,7 @@ import { noteInput } from '../../node/real-inputs.js';
 
 /** `from` is the position of an earlier input. A path without it is relative to the project. */
 export type Input =
-  | { readonly path: string; readonly from?: number }
-  | { readonly specifier: string; readonly from: number; readonly manner: Manner };
+  { readonly path: string; readonly from?: number } | { readonly specifier: string; readonly from: number; readonly manner: Manner };
 
 /** With real paths. */
 export interface Reads {

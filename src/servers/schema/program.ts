@@ -33,9 +33,7 @@ export interface ProgramOrder extends Pick<Place, 'host' | 'port'> {
 }
 
 export type ProgramResult<Data> =
-  | { readonly data: Data; readonly reads: Reads }
-  | { readonly problem: string }
-  | { readonly serverProblem: string };
+  { readonly data: Data; readonly reads: Reads } | { readonly problem: string } | { readonly serverProblem: string };
 
 export interface PreparedProgram {
   /** Of what the result is known to depend on before the program has run. Like the other keys, it is the same on another machine. */

@@ -188,7 +188,7 @@ describe('dates in adopt mode', () => {
 describe('Temporal in adopt mode', () => {
   const temporal = Reflect.get(globalThis, 'Temporal') as { Now: Record<string, () => { toString(): string }> } | undefined;
 
-  it.skipIf(temporal === undefined)('reads the wall clock of the node in UTC (needs a Node with Temporal)', () => {
+  it('reads the wall clock of the node in UTC', () => {
     const now = temporal?.Now ?? {};
     const seen = new OneProcessWorld('adopt').guarded(() =>
       ['instant', 'timeZoneId', 'zonedDateTimeISO', 'plainDateTimeISO', 'plainDateISO', 'plainTimeISO'].map((name) =>

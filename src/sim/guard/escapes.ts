@@ -4,7 +4,7 @@
  * the run would pass without the code that waits for it. Node reports all such work to async hooks. Kinds that are not known to be harmless fail
  * the run, so those that a later version adds do too.
  */
-import { type AmbientUse, asObject, builtin, callersOf, memberOf, running, unguarded } from './gate.js';
+import { type AmbientUse, builtin, callersOf, memberOf, running, unguarded } from './gate.js';
 import type { Ambient, Callable } from '../../core/ambient.js';
 import { adoptTimeout, type RealTimeout } from './real-timeouts.js';
 import { withRealPaths } from '../hosts/stack-paths.js';
@@ -44,7 +44,7 @@ const HARMLESS: ReadonlySet<string> = new Set([
   'ZLIB',
   'BLOBREADER',
   'DNSCHANNEL',
-  // `structuredClone` makes one on Node 20. The guard serves `MessageChannel` itself.
+  // The guard serves `MessageChannel` itself.
   'MESSAGEPORT',
 ]);
 /** Jobs of `node:crypto`. They are created for synchronous calls too, which set no `ondone`. */
@@ -160,28 +160,13 @@ function created(_id: number, kind: string, _trigger: number, resource: object):
   void Promise.resolve().then(() => judge(ambient, kind, resource, stack));
 }
 
+/** Tracking every promise would double the time of a run. */
 const hook = asyncHooks?.createHook({ init: created, trackPromises: false });
-
-/**
- * A hook makes Node track every promise, which doubles the time of a run. Versions that lack `trackPromises` start that through
- * `v8.promiseHooks`, so it is left out there, unless the program under test already needs it for its own `AsyncLocalStorage`.
- */
-export function enableWithoutPromises(enabled: Hook): void {
-  const promiseHooks = asObject(memberOf(builtin('v8'), 'promiseHooks')) ?? {};
-  const createHook = memberOf(promiseHooks, 'createHook');
-  const areTracked = Object.getOwnPropertySymbols(Promise.resolve()).length > 0;
-  if (!areTracked) Reflect.set(promiseHooks, 'createHook', () => () => undefined);
-  try {
-    enabled.enable();
-  } finally {
-    Reflect.set(promiseHooks, 'createHook', createHook);
-  }
-}
 
 /** Reports each escape of the running process until `stopWatchingEscapes`. */
 export function watchEscapes(report: (use: AmbientUse) => void): void {
   refused = report;
-  if (hook !== undefined) enableWithoutPromises(hook);
+  hook?.enable();
 }
 
 export function stopWatchingEscapes(): void {

@@ -349,7 +349,7 @@ function carried(original: Callable, key: PropertyKey, descriptor: PropertyDescr
   return { value: standIn(value as Callable, own), writable: true, enumerable: descriptor.enumerable ?? false, configurable: true };
 }
 
-/** A lazy global, such as `Response` on Node 20, redefines itself on the first read. That would remove the guard's getter. */
+/** A lazy global redefines itself on the first read. That would remove the guard's getter. */
 function keepingGlobal(key: PropertyKey, get: () => unknown): Callable {
   return (): unknown => {
     const before = Reflect.getOwnPropertyDescriptor(globalThis, key);

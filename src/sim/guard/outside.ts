@@ -34,11 +34,6 @@ const NETWORK = 'use platform.transport to other nodes, platform.services to pee
 const DISK = 'use platform.disk';
 const PROCESSES = "start the program as a module, as in sim.host(name, './main.js'): a function cannot start processes";
 
-/** The first major version that loads this module silently. Earlier ones print that it is experimental. */
-const SQLITE_SILENT_SINCE = 24;
-
-const nodeMajor = Number.parseInt(String(memberOf(memberOf(globalObject('process'), 'versions'), 'node')), 10);
-
 const outsideModules: readonly OutsideModule[] = [
   {
     name: 'fs',
@@ -88,7 +83,7 @@ const outsideModules: readonly OutsideModule[] = [
     remedy: NETWORK,
     harmless: ['getDefaultSettings', 'getPackedSettings', 'getUnpackedSettings', 'Http2ServerRequest', 'Http2ServerResponse'],
   },
-  ...(nodeMajor >= SQLITE_SILENT_SINCE ? [{ name: 'node:sqlite', remedy: 'use platform.database', harmless: [] }] : []),
+  { name: 'node:sqlite', remedy: 'use platform.database', harmless: [] },
   { name: 'child_process', remedy: PROCESSES, harmless: [] },
   { name: 'cluster', remedy: PROCESSES, harmless: [] },
   {

@@ -3,11 +3,7 @@ import type { Ambient, Callable, ProcessTimer } from '../../core/ambient.js';
 import { Attached } from '../../core/attached.js';
 import type { Random } from '../../core/ports.js';
 import { TIMER_MILLIS_MAX } from '../../core/time.js';
-import { builtin, currentRun, memberOf, running } from './gate.js';
-
-/** The first version of Node that warns of a delay that is negative or no number. */
-const WARNS_OF_ALL_SINCE = 22;
-const nodeMajor = Number.parseInt(String(memberOf(memberOf(builtin('process'), 'versions'), 'node')), 10);
+import { currentRun, running } from './gate.js';
 
 /** For one incarnation of a process. */
 interface Timers {
@@ -40,7 +36,7 @@ export function delayMillis(ambient: Ambient, given: unknown): number {
   if (millis >= 1 && millis <= TIMER_MILLIS_MAX) return Math.trunc(millis);
   const warn = (why: string, type: string): void => ambient.settings?.warn?.(`${millis} ${why}.\nTimeout duration was set to 1.`, type);
   if (millis > TIMER_MILLIS_MAX) warn('does not fit into a 32-bit signed integer', 'TimeoutOverflowWarning');
-  else if (!(millis >= 0) && nodeMajor >= WARNS_OF_ALL_SINCE) {
+  else if (!(millis >= 0)) {
     const [why, type] = millis < 0 ? ['is a negative number', 'TimeoutNegativeWarning'] : ['is not a number', 'TimeoutNaNWarning'];
     const { warned } = timersOf(ambient);
     if (!warned.has(type)) warn(why, type);
@@ -48,9 +44,6 @@ export function delayMillis(ambient: Ambient, given: unknown): number {
   }
   return 1;
 }
-
-/** Node 20 has it, but not all TypeScript libraries for that version declare it. */
-const DISPOSE: symbol = (Symbol as { dispose?: symbol }).dispose ?? Symbol.for('nodejs.dispose');
 
 abstract class Handle {
   protected pending: ProcessTimer | undefined;
@@ -83,7 +76,7 @@ abstract class Handle {
     return this.#isHeld;
   }
 
-  [DISPOSE](): void {
+  [Symbol.dispose](): void {
     this.close();
   }
 }

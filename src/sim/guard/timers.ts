@@ -2,7 +2,7 @@
  * Timers of simulated processes: the global functions, `node:timers`, `node:timers/promises` and `AbortSignal.timeout`, all on the
  * simulated monotonic clock. On every platform the handles have the methods of Node's, because the programs are written for Node.
  */
-import { builtin, eachRule, globalObject, globalValue, memberOf, prototypeOf, type Rule, rules } from './gate.js';
+import { builtin, globalObject, globalValue, memberOf, prototypeOf, type Rule, rules } from './gate.js';
 import type { Section } from './swap.js';
 import { delayMillis, Immediate, Timeout, timerWithNumber } from './timer-handles.js';
 import type { Ambient, Callable } from '../../core/ambient.js';
@@ -164,13 +164,6 @@ const timers: Record<string, Rule> = {
   clearImmediate: clearTimer('clearImmediate', Immediate),
 };
 
-/** Old functions that start a timer on an object of the program, in Node 20 and 22. */
-const oldTimers = eachRule(['active', '_unrefActive', 'enroll', 'unenroll'], (name) => ({
-  kind: 'refused',
-  api: `timers.${name}`,
-  remedy: 'use platform.clock.after',
-}));
-
 const scheduler: Record<string, Rule> = {
   wait: {
     kind: 'served',
@@ -206,7 +199,7 @@ const abortSignal: Record<string, Rule> = {
 
 export const timerSections: readonly Section[] = [
   rules('globalThis', () => globalThis, timers),
-  rules('timers', () => builtin('timers'), { ...timers, ...oldTimers }),
+  rules('timers', () => builtin('timers'), timers),
   rules('timers/promises', () => builtin('timers/promises'), promised),
   rules('scheduler', () => prototypeOf(memberOf(builtin('timers/promises'), 'scheduler') ?? globalValue('scheduler')), scheduler),
   rules('AbortSignal', () => globalObject('AbortSignal'), abortSignal),

@@ -4,9 +4,7 @@ import { EventQueue, queuedEvent } from './event-queue.js';
 import type { QueuedEvent } from './process.js';
 
 type Step =
-  | { readonly kind: 'push'; readonly after: number }
-  | { readonly kind: 'pop' }
-  | { readonly kind: 'cancel'; readonly pick: number };
+  { readonly kind: 'push'; readonly after: number } | { readonly kind: 'pop' } | { readonly kind: 'cancel'; readonly pick: number };
 
 /** Equal times, times in one span of the wheel, around its end, and in the past. */
 const after = fc.oneof(

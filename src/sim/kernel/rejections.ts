@@ -2,7 +2,7 @@
  * Catches errors of code under test that no code can catch: unhandled rejections, and errors from `nextTick`
  * and `queueMicrotask` callbacks. Without it the test runner's listeners would see them, or the process would end.
  *
- * Behaviour of Node 20, 22, 24 and 26, with the queue drained in place by `process._tickCallback()`:
+ * Behaviour of Node 26, with the queue drained in place by `process._tickCallback()`:
  * - `unhandledRejection` is emitted inside that call, when all ticks and microtasks are done. So a rejection that gets its handler
  *   later in the same step, by a microtask or a tick, is never reported. The process of the step is still the running one.
  * - A handler attached in a later step comes too late, as in production, where Node ends the process by then. Node then emits

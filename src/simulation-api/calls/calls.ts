@@ -18,8 +18,7 @@ export interface Handles<T> extends CallArgument<T> {
 
 /** A function without arguments, or a list of generated arguments that ends with the function that takes them. */
 export type CallMethod<Args extends unknown[]> =
-  | (() => unknown)
-  | readonly [...{ [Nth in keyof Args]: AnyArbitrary<Args[Nth]> | CallArgument<Args[Nth]> }, (...args: Args) => unknown];
+  (() => unknown) | readonly [...{ [Nth in keyof Args]: AnyArbitrary<Args[Nth]> | CallArgument<Args[Nth]> }, (...args: Args) => unknown];
 
 /** Options of `calls.callback`. */
 export interface CallbackOptions<Args extends unknown[], Result> {

@@ -1,4 +1,4 @@
-/** Tells when a request is over. In Node 20, a pipelined response that waits for its turn emits no `close` if the connection ends. */
+/** Tells when a request is over. In Node 26.0, a pipelined response that waits for its turn emits no `close` if the connection ends. */
 import type { Socket } from 'node:net';
 import type { FastifyReply } from 'fastify';
 

@@ -64,7 +64,7 @@ function pinUpdate(update: unknown, pins: Pins): unknown {
 /** The server adds a missing `_id`, and replaces an empty timestamp. */
 function pinInserted(document: Document, pins: Pins): Document {
   const stamped = mapFields(document, (value) =>
-    typeOf(value) === 'Timestamp' && (value as Timestamp).isZero() ? pins.timestamp() : value,
+    typeOf(value) === 'Timestamp' && (value as Timestamp).t === 0 && (value as Timestamp).i === 0 ? pins.timestamp() : value,
   );
   return '_id' in document ? stamped : { _id: pins.objectId(), ...stamped };
 }

@@ -5,13 +5,11 @@
  */
 import { setFlagsFromString } from 'node:v8';
 
-const NODE = Number.parseInt(process.versions.node, 10);
-
 /**
- * Since Node 24, unoptimised WebAssembly counts its calls for later inlining, which takes a fifth of PostgreSQL's time. These flags are only for
+ * Unoptimised WebAssembly counts its calls for later inlining, which takes a fifth of PostgreSQL's time. These flags are only for
  * the start of a process. Later they crash it, at the next instance of a module that has run before, such as the parser of `fetch`.
  */
-export const WITHOUT_CALL_COUNTS = NODE >= 24 ? ['--no-wasm-inlining', '--no-wasm-inlining-call-indirect'] : [];
+export const WITHOUT_CALL_COUNTS = ['--no-wasm-inlining', '--no-wasm-inlining-call-indirect'];
 
 /** For a process that may run few seeds or many. The number is about how many bytes of code a function executes before V8 optimises it. */
 export const OPTIMISED_LATE = '--wasm-tiering-budget=400000000';

@@ -27,8 +27,8 @@ export type LuaApi = Readonly<
     | 'free'
     | 'emscripten_stack_init'
     | '__wasm_call_ctors'
-    | 'stackSave'
-    | 'stackRestore'
+    | 'emscripten_stack_get_current'
+    | '_emscripten_stack_restore'
     | 'setThrew',
     Call
   >
@@ -110,7 +110,6 @@ export class LuaMachine {
       _emscripten_throw_longjmp: () => {
         throw JUMP;
       },
-      emscripten_memcpy_js: (to: number, from: number, length: number) => void this.bytes.copyWithin(to, from, from + length),
       emscripten_resize_heap: (wanted: number) => {
         if (wanted >>> 0 > MEMORY_BYTES_MAX) return 0;
         this.api.memory.grow(Math.ceil((wanted * 1.25 - this.bytes.length) / PAGE_BYTES));
@@ -159,11 +158,11 @@ export class LuaMachine {
 
   /** Emscripten's `setjmp`. */
   #protected(index: number, first: number, second: number): void {
-    const stack = this.api.stackSave();
+    const stack = this.api.emscripten_stack_get_current();
     try {
       this.api.__indirect_function_table.get(index)(first, second);
     } catch (error) {
-      this.api.stackRestore(stack);
+      this.api._emscripten_stack_restore(stack);
       if (error !== JUMP) throw error;
       this.api.setThrew(1, 0);
     }
