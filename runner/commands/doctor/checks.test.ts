@@ -20,7 +20,7 @@ const PRINTED: Readonly<Record<string, string>> = {
   [process.execPath]: '',
 };
 const everything: Host = {
-  nodeVersion: '24.1.0',
+  nodeVersion: '26.1.0',
   environment: { FDB_CLUSTER_FILE: import.meta.filename },
   load: async (name) => (name === 'foundationdb' ? { setAPIVersion() {}, open() {} } : {}),
   resolve: (name) => `/packages/${name}`,
@@ -54,7 +54,7 @@ describe('doctor', () => {
   test('reads the versions that programs print', { tags: 'slow' }, async () => {
     const findings = await examine(everything);
     expect(['node', 'java', 'git', 'redis', 'chromium'].map((id) => by(findings, id)?.version)).toEqual([
-      '24.1.0',
+      '26.1.0',
       '21.0.4',
       '2.47.3',
       '7.0.15',
