@@ -43,7 +43,7 @@ const scenario = kelpieScenario({
       ...NEW.map((agent) => ({ action: 'found', agent }) as const),
       ...OLD.map((agent) => ({ action: 'retire', agent }) as const),
     ];
-    const turns = random.fork('turns').shuffle([...once, ...Array.from({ length: random.fork('sizes').between(12, 24) }, () => undefined)]);
+    const turns = random.fork('turns').shuffle([...once, ...Array.from({ length: random.fork('sizes').between(24, 96) }, () => undefined)]);
     const operations = drawOperations(random, CLIENTS, evenMoments(turns.length, chaosMicros), (own, slot, index): AgentOperation => {
       const turn = turns[index] ?? { action: own.pick(['remember', 'look'] as const), agent: own.pick(PERMANENT) };
       return { ...slot, ...turn, kind: 'agent', text: '' };
