@@ -12,6 +12,9 @@ const SCENARIOS: Record<string, readonly string[]> = {
 };
 const [SEED = 1, COUNT = 120] = process.env['CORRUPTIONS']?.split(',').map(Number) ?? [];
 
+/** The spec lets new work end a pending entry without a replay. The invariant rejects such a trace for its delay, and specs have no clock. */
+const isOnlyLate = ({ what, invariant }) => what === 'wal.replay: drop' && invariant === 'recovery-completeness';
+
 const tally = (judged) =>
   Object.entries(Object.groupBy(judged, ({ what, invariant = '' }) => `${what} ${invariant}`))
     .map(([what, all]) => `${all.length} ${what}`)
@@ -23,7 +26,7 @@ test.skipIf(tlcPlace === undefined).for(mappings.filter(({ withValues }) => with
   { timeout: 900_000 },
   async (mapping) => {
     const judged = await judgeCorruptions(mapping, SCENARIOS[mapping.module], SEED, COUNT);
-    const byInvariants = judged.filter(({ invariant }) => invariant !== undefined);
+    const byInvariants = judged.filter((one) => one.invariant !== undefined && !isOnlyLate(one));
     const missed = byInvariants.filter(({ isRejectedByTlc }) => !isRejectedByTlc);
     const byTlc = judged.filter(({ isRejectedByTlc }) => isRejectedByTlc);
     const onlyByTlc = byTlc.filter(({ invariant, isRejectedByGraph }) => invariant === undefined && !isRejectedByGraph);
