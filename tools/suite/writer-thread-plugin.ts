@@ -12,7 +12,7 @@ export const writerThreadPlugin = (): Plugin => ({
   enforce: 'pre',
   configureVitest(context) {
     // A cached transform would leave the bundle out of date.
-    context.experimental_defineCacheKeyGenerator(({ id }) => (isWriter(id) ? false : undefined));
+    context.defineCacheKeyGenerator(({ id }) => (isWriter(id) ? false : undefined));
   },
   transform(source, path) {
     if (!isWriter(path)) return undefined;
