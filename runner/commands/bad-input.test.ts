@@ -13,6 +13,8 @@ const folder = mkdtempSync(join(tmpdir(), 'kelpie-dst-bad-input-'));
 beforeAll(() => {
   cpSync(join(import.meta.dirname, '..', 'histories', 'examples', 'cas.edn'), join(folder, 'cas.edn'));
   writeFileSync(join(folder, 'broken.json'), '{');
+  writeFileSync(join(folder, 'Flag.tla'), '---- MODULE Flag ----\n====\n');
+  writeFileSync(join(folder, 'Flag.cfg'), 'INIT Init\nNEXT Next\nINVARIENT IsFlag\n');
   process.chdir(folder);
 });
 afterAll(() => {
@@ -116,6 +118,7 @@ test.each([
     ['check', '--engine', 'apalache'],
     /^kelpie-dst: --engine 'apalache' is not valid; choose one of embedded, tlc, both/,
   ],
+  ['a typo in its configuration', ['check', 'Flag.tla'], /^kelpie-dst: Flag\.cfg has 'INVARIENT' after/],
   ['an engine given twice', ['check', '--engine', 'tlc', '--engine', 'both'], /^kelpie-dst: --engine is given 2 times/],
   ['a missing jar', ['check', 'wal', '--engine', 'both', '--tlc-jar', 'none.jar'], /^kelpie-dst: TLC is not installed at none\.jar; /],
   ['no command', [], /^kelpie-dst: no command of spec is given/],

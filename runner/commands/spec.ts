@@ -207,12 +207,12 @@ async function install({ from, json }: InstallArguments, signal: AbortSignal): P
   );
 }
 
-/** Reports missing programs like wrong usage: only the message, and exit code 2. */
+/** Reports missing programs and unreadable files like wrong usage: only the message, and exit code 2. */
 async function environmentIsUsage<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {
-    if (error instanceof InstallError || (error instanceof ModelCheckError && error.environment)) throw new UsageError(error.message);
+    if (error instanceof InstallError || error instanceof ModelCheckError) throw new UsageError(error.message);
     throw error;
   }
 }

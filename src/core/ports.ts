@@ -366,7 +366,7 @@ export const databaseErrorCode = {
   exactModeWithoutLimits: 2210,
 } as const;
 
-const RETRYABLE_NOT_COMMITTED: ReadonlySet<number> = new Set([1007, 1009, 1020, 1037, 1038, 1042, 1051, 1078, 1213, 1223]);
+const RETRYABLE_NOT_COMMITTED: ReadonlySet<number> = new Set([1007, 1009, 1020, 1037, 1038, 1042, 1051, 1078, 1213, 1223, 1235, 1242]);
 const MAYBE_COMMITTED: ReadonlySet<number> = new Set([1021, 1039]);
 
 /**

@@ -24,6 +24,16 @@ test('a Node whose internals have changed is refused, with the parts and a remed
   }
 });
 
+test('an older Node is refused', () => {
+  const descriptor = Object.getOwnPropertyDescriptor(process.versions, 'node')!;
+  Object.defineProperty(process.versions, 'node', { value: '24.9.0' });
+  try {
+    expect(declare).toThrow('this is Node.js 24.9.0, and kelpie-dst needs 26 or later');
+  } finally {
+    Object.defineProperty(process.versions, 'node', descriptor);
+  }
+});
+
 test('this Node is accepted, even under the fake timers of a test', () => {
   vi.useFakeTimers();
   try {

@@ -11,6 +11,7 @@ import { UsageError } from '../core/usage-error.js';
 import { loading, memberOf } from '../sim/guard/gate.js';
 import { nodesSource } from './http/web-fetch.js';
 import { sampleOfSocket } from './net/dgram.js';
+import { whyUnsupported } from './node-version.js';
 import { binding, hasAllKeys, OTHER_NODE_REMEDY, symbolOf } from './net/internals.js';
 import { nodesCallback } from './zlib-streams.js';
 
@@ -84,9 +85,11 @@ function passes(probe: () => boolean): boolean {
 
 let hasPassed = false;
 
-/** Throws UsageError if this version of Node has changed one of the parts. */
+/** Throws UsageError if this version of Node is too old, or has changed one of the parts. */
 export function checkNode(): void {
   if (hasPassed) return;
+  const tooOld = whyUnsupported(process.versions.node);
+  if (tooOld !== undefined) throw new UsageError(tooOld);
   const changed = loading(() => Object.entries(PROBES).filter(([, probe]) => !passes(probe))).map(([part]) => part);
   hasPassed = changed.length === 0;
   if (hasPassed) return;

@@ -326,6 +326,16 @@ describe('loading FoundationDB', () => {
     });
   });
 
+  test('a missing binary is an error that names the install script', async () => {
+    await expect(loadFdbModule(failing('No native build was found for platform=linux arch=arm64'))).rejects.toThrow(
+      /install-scripts approve/,
+    );
+  });
+
+  test.each([1235, 1242])('the error %i of FoundationDB 7.4 is retryable, and has not committed', (code) => {
+    expect(new DatabaseError(code, 'from the server')).toMatchObject({ retryable: true, maybeCommitted: false });
+  });
+
   test('another module with that name is an error', async () => {
     await expect(loadFdbModule(async () => ({ default: { open: 1 } }))).rejects.toMatchObject({ code: 'unavailable' });
   });

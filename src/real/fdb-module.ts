@@ -83,6 +83,11 @@ export async function loadFdbModule(load: (name: string) => Promise<unknown> = (
     const reason = messageOf(error);
     const code = error instanceof Error && 'code' in error ? error.code : undefined;
     const missing = (code === 'ERR_MODULE_NOT_FOUND' || code === 'MODULE_NOT_FOUND') && reason.includes(`'${PACKAGE}'`);
+    if (reason.includes('No native build was found'))
+      throw new PortError(
+        'unavailable',
+        `the npm package ${PACKAGE} has no binary for this machine, and npm has not run the install script that builds one: run \`npm install-scripts approve ${PACKAGE}\`, then \`npm rebuild ${PACKAGE}\`. That needs a C++ compiler and FoundationDB's client library`,
+      );
     throw new PortError(
       'unavailable',
       missing

@@ -75,6 +75,7 @@ describe('the configuration of a node', () => {
       [/^node\.json: listen\.port: .*expected number.*got "7101"$/],
     ],
     ['a number out of range', { ...good, listen: { host: '::1', port: 70_000 } }, [/listen\.port: .*65535.*got 70000$/]],
+    ['a setting that is null', { ...good, kelpie: { leaseMicros: null } }, [/kelpie\.leaseMicros: expected a number/]],
     ['a field that is missing', { ...good, node: undefined }, [/^node\.json: node: .*expected string/]],
     ['a field that does not exist', { ...good, lisen: {} }, [/Unrecognized key: "lisen"/]],
     ['a field deep inside that does not exist', { ...good, database: { ...good.database, path: 'x' } }, [/database: .*"path"/]],

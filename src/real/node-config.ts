@@ -92,7 +92,9 @@ const nodeConfig = z
     /** The HTTP front. There is none when absent. */
     http: httpSettings.optional(),
     /** Settings of the runtime, which checks them. */
-    kelpie: z.record(z.string(), z.union([z.number(), z.string()])).default({}),
+    kelpie: z
+      .record(z.string(), z.union([z.number(), z.string()], 'expected a number, or a string for a setting such as placement'))
+      .default({}),
     /** Settings of agents, which the runtime checks. */
     agents: z.record(z.string(), z.number()).default({}),
     /** How many sandboxes there are at once, and for how long. The runtime checks them. */

@@ -1,6 +1,7 @@
 /** The checks of `doctor`: each looks for one program or library, and knows its purpose and how to install it. */
 import { execFile } from 'node:child_process';
 import { createRequire } from 'node:module';
+import { NODE_MAJOR_MIN } from '../../../src/node/node-version.js';
 import { inPlaceDrain } from '../../../src/sim/kernel/drain.js';
 import { API_VERSION } from '../../../src/real/fdb-database.js';
 import { findClusterFile, loadFdbModule } from '../../../src/real/fdb-module.js';
@@ -59,7 +60,6 @@ interface Check {
   look(host: Host): Promise<string>;
 }
 
-const NODE_MAJOR_MIN = 26;
 const NODE_VERSIONS = `${NODE_MAJOR_MIN} or later`;
 
 /** The first version number in the output of a program. */
