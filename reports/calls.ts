@@ -9,7 +9,7 @@ import { counted } from './text.js';
 /** Of a case that was not shrunk, or of a callback that is called again and again. */
 const LINES_MAX = 80;
 const TIME_WIDTH = 12;
-const ACTS: readonly string[] = ['calls.options', 'calls.call', 'calls.abort'];
+const ACTS: readonly string[] = ['calls.options', 'calls.call', 'calls.abort', 'calls.last-timers'];
 
 export interface CallLine {
   /** The index of its event. */

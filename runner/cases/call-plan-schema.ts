@@ -1,9 +1,10 @@
 /** The generated calls in a case file. */
 import { z } from 'zod';
-import { SHORT_DELAYS } from '../../src/core/call-plan.js';
+import { SHORT_DELAYS, TIMER_SIDES } from '../../src/core/call-plan.js';
 
-const DELAY = z.union([z.enum(SHORT_DELAYS), z.int().min(1)]);
-const GAP = z.union([DELAY, z.literal('callback')]);
+const AIM = z.strictObject({ timer: z.int().min(0), side: z.enum(TIMER_SIDES) });
+const DELAY = z.union([z.enum([...SHORT_DELAYS, 'timeouts']), z.int().min(1), AIM]);
+const GAP = z.union([DELAY, z.enum(['listener', 'callback'])]);
 
 const ARGUMENT = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('id') }),

@@ -143,6 +143,8 @@ export {
   type CallPlan,
   type PlannedArgument,
   type PlannedCall,
+  type FixedDelay,
+  type TimerAim,
 } from '../../src/core/call-plan.js';
 export type {
   CallArgument,

@@ -217,13 +217,25 @@ const SUBJECTS: Readonly<Record<string, Subject>> = {
         const calls = sim.calls();
         const tasks = ['a', 'b', 'c', 'd'].map((name) => calls.callback(name, options) as (done: () => void) => unknown);
         const results = [...tasks, ...tasks, ...tasks].map((task) => Promise.resolve(task(() => {})).catch(String));
-        return [await Promise.all(results), sim.now()];
-      }, 2),
-    changes: { onCall: () => expect(1).toBe(2), result: () => 7, atMost: 0, mayFail: false, style: 'node' },
+        const ended = await Promise.all(results);
+        let [depth, nested] = [0, 0];
+        const use = (): unknown => {
+          nested += depth++;
+          const result = tasks[0]?.(() => {});
+          depth--;
+          return result;
+        };
+        await calls.run({ use });
+        return [ended, nested, sim.now()];
+      }, 6),
+    changes: { onCall: () => expect(1).toBe(2), result: () => 7, atMost: 0, mayFail: false, style: 'node', reentrant: true },
   },
   'calls.run': {
-    observe: (options) => outcomeOf((sim) => sim.calls().run({ wait: () => new Promise(() => {}) }, options)),
-    changes: { close: () => expect(1).toBe(2), mayHang: ['wait'], withinMs: 100 },
+    observe: (options) =>
+      outcomeOf((sim) =>
+        sim.calls().run({ wait: () => new Promise((done) => setTimeout(done, 90_000).unref()).then(() => new Promise(() => {})) }, options),
+      ),
+    changes: { close: () => expect(1).toBe(2), mayHang: ['wait'], withinMs: 100, longestWaitMs: 0 },
   },
   'host.request': {
     observe: (options) =>

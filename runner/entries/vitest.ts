@@ -3,6 +3,7 @@ import timers from 'node:timers';
 import { test } from 'vitest';
 import type { Callable } from '../../src/core/ambient.js';
 import { keepStandIns } from '../../src/sim/guard/guard.js';
+import { watchAssertionsOfVitest } from '../testing/vitest/assertion-classes.js';
 import { simulateWaiting } from '../testing/vitest/internals.js';
 import { simTestOn } from '../testing/vitest/sim-test.js';
 import type { SimTest } from '../testing/vitest/sim-test-types.js';
@@ -12,6 +13,7 @@ export type { SimTest, SimTestContext, SimTestOptions } from '../testing/vitest/
 // Packages that a test file imports after this one cannot take a real timer out of the simulation.
 keepStandIns();
 simulateWaiting(timers);
+watchAssertionsOfVitest();
 
 /**
  * One test that runs many seeds of a simulation. KELPIE_SEED or DST_SEED selects one seed, KELPIE_SEEDS sets their number, and KELPIE_FROM the

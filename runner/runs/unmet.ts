@@ -2,6 +2,7 @@
  * Finds what a simulation has asked for, and what has happened in none of its runs. This is the one place that decides whether a test or a storm
  * whose runs all pass has checked enough.
  */
+import { CALLS_END } from '../../src/core/call-plan.js';
 import type { Asked, Verdict } from '../../src/core/run.js';
 import { FAULTS_ACT, FIRST_RUN_PASSES } from '../../src/sim/run/asked.js';
 import type { CountedCaveat } from './caveat-counts.js';
@@ -33,6 +34,9 @@ export interface Shortfall {
   readonly caveats: readonly CountedCaveat[];
 }
 
+/** A run ends at its failure, which says nothing about whether the test awaits its calls. */
+const excusedByFailure = (one: Asked): Asked => (one.id.startsWith(CALLS_END) ? { id: one.id } : one);
+
 export class Unmet {
   readonly #byScenario = new Map<string, Map<string, Counted>>();
   readonly #idle = new IdleInvariants();
@@ -43,7 +47,7 @@ export class Unmet {
     this.#byScenario.set(scenario, known);
     this.#idle.add(result);
     // A failing seed says more than the run before the seeds.
-    for (const one of verdict === 'pass' ? asked : [...asked, { id: FIRST_RUN_PASSES }]) {
+    for (const one of verdict === 'pass' ? asked : [...asked.map(excusedByFailure), { id: FIRST_RUN_PASSES }]) {
       const before = known.get(one.id);
       if (before === undefined || before.missing !== undefined) known.set(one.id, { ...one, runs: (before?.runs ?? 0) + 1 });
     }

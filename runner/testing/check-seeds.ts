@@ -21,7 +21,7 @@ import { prepareHere, rerunHere, runHere, traceUntilHangHere } from './run-here.
 import { differedTwice, passedAtFirst, passedTwice, type SharedModules } from './unrepeated.js';
 import { Unmet } from '../runs/unmet.js';
 import { WaitingRuns } from './waiting-runs.js';
-import { WORK_PER_SECOND, WorkBudget } from '../runs/work.js';
+import { startMeasuring, WORK_PER_SECOND, WorkBudget } from '../runs/work.js';
 import { differenceOf, type Printed } from '../../src/core/printed-output.js';
 import { modeOf } from '../../src/core/scenario-mode.js';
 import { hasFirstRunFailed } from '../../src/simulation-api/discovery.js';
@@ -33,7 +33,7 @@ import { currentOrigin } from '../files/current-origin.js';
 import type { FaultName } from '../../src/core/fault-ids.js';
 
 export interface SeedOptions {
-  /** How many seeds, counted from 0 or from KELPIE_FROM; 100 when left out. */
+  /** How many seeds, counted from 0 or from KELPIE_FROM. By default 100, and with generated calls up to 1,000, as far as a fixed amount of simulated work allows. */
   readonly seeds?: number;
   /**
    * What always runs first, because it found a bug once: seeds, and paths of saved cases, relative to the test. Prefer cases: another version
@@ -72,6 +72,9 @@ export interface SeedFailure {
 }
 
 const SEEDS_DEFAULT = 100;
+/** The bugs that generated calls find often fail few seeds, and their runs are mostly tiny. */
+const SEEDS_WITH_CALLS_MAX = 1_000;
+const SEEDS_WITH_CALLS_WORK = 8 * WORK_PER_SECOND;
 const SEEDS_MAX = 10_000_000;
 /** One passing run in so many is done twice, and every failing one. */
 const CHECKED_ONE_IN = 20;
@@ -196,7 +199,9 @@ export async function checkSeeds(
   if (context.given !== undefined) return failureOfGiven(context.given, scenario, context);
   // A second run counts only if it fails.
   const first = ran.at(-1);
-  const failure = await failingSeeds(scenario, seeds, label, { ...options, isSingle: seedVariableOf(environment) !== undefined }, context);
+  const most = seedsOf({ ...options, seeds: options.seeds ?? SEEDS_WITH_CALLS_MAX }, environment);
+  const search = { ...options, isSingle: seedVariableOf(environment) !== undefined, seedsMin: seeds.length };
+  const failure = await failingSeeds(scenario, most, label, search, context);
   if (failure !== undefined) {
     if (first?.verdict !== 'pass' || sharedModules === undefined || SPOILING.includes(failure.run.verdict)) return failure;
     const { run: again } = await runHere(first.case, { scenario, faults: allFaults });
@@ -256,7 +261,7 @@ async function failingSeeds(
   scenario: Scenario,
   seeds: readonly Seed[],
   randomLabel: string | undefined,
-  options: SeedOptions & { readonly isSingle?: boolean },
+  options: SeedOptions & { readonly isSingle: boolean; readonly seedsMin: number },
   context: TestContext,
 ): Promise<SeedFailure | undefined> {
   const { directory = process.cwd(), signal, onRun, onSlowFailure, onCaveat } = context;
@@ -266,12 +271,17 @@ async function failingSeeds(
   const begunMs = cpuMs();
   const waiting = new WaitingRuns();
   const failures = new Failures();
+  let tried = seeds.length;
+  let work = 0;
+  let hasCalls = false;
   for (const [index, entry] of seeds.entries()) {
+    if (index === tried) break;
     if (signal?.aborted === true && !failures.isEmpty) return failures.result(index);
     signal?.throwIfAborted();
     const file = isCaseFile(entry) ? entry : undefined;
     const kept = file === undefined ? undefined : await (await keptCases()).readKeptCase(file, directory, scenario);
     const run = kept?.case ?? { ...draw(entry, scenario, drawing), ...(randomLabel !== undefined && { randomLabel }) };
+    const workOf = startMeasuring();
     const own = (
       await runHere(run, {
         scenario,
@@ -280,6 +290,9 @@ async function failingSeeds(
         forTlc: kept ? undefined : waiting.add,
       })
     ).run;
+    if (kept === undefined) work += workOf(own);
+    hasCalls ||= own.case.calls !== undefined;
+    if (index + 1 >= options.seedsMin && (!hasCalls || work >= SEEDS_WITH_CALLS_WORK)) tried = index + 1;
     const first = kept === undefined ? own : await (await import('./around-kept-case.js')).searchAround(kept, own, scenario, signal);
     onRun?.(first);
     unmet.add(first);
@@ -293,20 +306,20 @@ async function failingSeeds(
       return failures.result(index + 1);
     }
     if (file !== undefined) (await keptCases()).checkKeptPass(file, run, first);
-    for (const { run: open, isRejected } of waiting.isFull || index === seeds.length - 1 ? await waiting.unaccepted(signal) : []) {
+    for (const { run: open, isRejected } of waiting.isFull || index === tried - 1 ? await waiting.unaccepted(signal) : []) {
       const rejection = await rejectionOf(open, isRejected, scenario, context);
       if (rejection === undefined || failures.repeats(rejection.run)) continue;
       if (!failures.add({ seed: open.seed, tried: seeds.indexOf(open.seed) + 1, ...rejection }, rejection.run))
         return failures.result(index + 1);
     }
   }
-  if (!failures.isEmpty) return failures.result(seeds.length);
+  if (!failures.isEmpty) return failures.result(tried);
   // A single seed is run to look at it, and may well lack what others have.
-  if (options.isSingle === true) return undefined;
+  if (options.isSingle) return undefined;
   // The caller reports a failure of the run before the seeds, with its story.
   const { undecided, caveats } = unmet.shortfall({ scenarios: [scenario], shared: context.configInvariants ?? [], isTest: true });
   if (undecided.length > 0)
-    throw new UsageError(`simulation '${scenario.summary}' is undecided after ${counted(seeds.length, 'run')}. ${undecided.join(' ')}`);
+    throw new UsageError(`simulation '${scenario.summary}' is undecided after ${counted(tried, 'run')}. ${undecided.join(' ')}`);
   for (const caveat of caveats) onCaveat?.(caveat, caveat.runs);
   return undefined;
 }

@@ -140,9 +140,22 @@ describe('what the test leaves pending', () => {
       ticks = 0;
       setInterval(() => ticks++, 1);
     };
-    expect(await outcomeOf({}, program, 1)).toBe('pass');
+    expect(await outcomeOf({}, program, 1)).toBe('pass left-interval/1');
     expect(ticks).toBeGreaterThan(1_500);
     expect(ticks).toBeLessThan(2_500);
+  });
+
+  test.each<[string, () => unknown]>([
+    ['is unreferenced', () => setInterval(() => undefined, 1_000).unref()],
+    [
+      'clears itself',
+      () =>
+        setInterval(function clear(this: NodeJS.Timeout) {
+          clearInterval(this);
+        }, 1_000),
+    ],
+  ])('names no interval that %s', async (_name, start) => {
+    expect(await outcomeOf({}, () => sleep(1).then(() => void start()), 1)).toBe('pass');
   });
 
   test('does not make the errors of other hosts count', async () => {

@@ -6,7 +6,7 @@ import type { Tracer } from '../../src/core/ports.js';
 import type { Environment } from '../../src/core/environment.js';
 import { isProgrammingError } from '../../src/core/programming-errors.js';
 import { keepEvidence, placeEvidence } from '../../src/simulation-api/checks.js';
-import { isAssertion } from '../../src/simulation-api/running-checks.js';
+import { isAssertion } from '../../src/simulation-api/error-rule.js';
 import type { Caveat } from '../../src/core/run.js';
 import { UnknownFieldError } from '../../src/kelpie/actor/state-schema.js';
 import { isRetriable, type KelpieErrorData } from '../../src/kelpie/values/errors.js';

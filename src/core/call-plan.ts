@@ -1,14 +1,38 @@
 /** The generated calls of a run, as a part of its case. Methods, options and callbacks go by their names, so a test can gain others. */
 
 /** A number is in milliseconds. `turn` waits as `setImmediate` does. */
-export type CallDelay = 'now' | 'microtask' | '3 microtasks' | 'turn' | number;
+export type FixedDelay = 'now' | 'microtask' | '3 microtasks' | 'turn' | number;
+
+export const TIMER_SIDES = ['after', 'at', 'before'] as const;
+
+/** Waits for a timer of the code under test: until it fires, or 1 ms more or less. */
+export interface TimerAim {
+  /** Counts among the moments at which timers are due, the nearest first, and wraps around. */
+  readonly timer: number;
+  readonly side: (typeof TIMER_SIDES)[number];
+}
+
+/** `timeouts` waits until the timeouts of the caller have fired, including those that it sets meanwhile. */
+export type CallDelay = FixedDelay | TimerAim | 'timeouts';
 
 /** Those of less than a millisecond, the shortest first. */
 export const SHORT_DELAYS = ['now', 'microtask', '3 microtasks', 'turn'] as const satisfies readonly CallDelay[];
 export const DELAYS_MS: readonly number[] = [1, 5, 20, 50, 120, 400];
+/** For code that compares clocks. Each is a little above a common limit, from a second to twelve hours. */
+export const LONG_DELAYS_MS: readonly number[] = [
+  1_100, 3_500, 11_000, 35_000, 65_000, 320_000, 1_900_000, 3_700_000, 15_000_000, 44_000_000,
+];
 
-/** `callback` waits until the code under test calls the next callback, and continues inside it. */
-export type CallGap = CallDelay | 'callback';
+/**
+ * The last two wait until the code under test calls the next callback or listener. `callback` continues inside it. `listener` does so in a
+ * listener or a reentrant callback, and otherwise a microtask later.
+ */
+export type CallGap = CallDelay | 'listener' | 'callback';
+
+export const isNested = (gap: CallGap): gap is 'listener' | 'callback' => gap === 'listener' || gap === 'callback';
+
+/** Whether it may well outlast a timeout of the code under test. */
+export const isLong = (gap: CallGap): boolean => typeof gap === 'object' || gap === 'timeouts' || (typeof gap === 'number' && gap > 1_000);
 
 /** How an argument of a generated call gets its value. */
 export type PlannedArgument =
@@ -43,6 +67,9 @@ export interface CallPlan {
   /** By name, for each call of the callback. Later calls succeed, and take as long as the last one. */
   readonly callbacks: Readonly<Record<string, readonly CallbackBehaviour[]>>;
 }
+
+/** With the name of a host, the id under which a run says whether `calls.run` has come to its end there. */
+export const CALLS_END = 'calls/run/';
 
 /** The check that fails if a plan names a method or a value that the test does not have. */
 export const PLAN_FITS = 'calls/fit';

@@ -170,6 +170,15 @@ export interface Environment {
   readonly show?: (value: unknown) => string;
   /** Undefined unless the error is a failed assertion of a library. */
   readonly assertionOf?: (error: unknown) => FailedAssertion | undefined;
+  /** Whether the JavaScript engine or Node has thrown it. Timeouts, aborts and what a peer does to a connection do not count. */
+  readonly isOfPlatform?: (error: Error) => boolean;
+  /**
+   * Call it in a run. The result gives the assertions of the test that have failed since it was last called, and that have reached neither
+   * `assertionOf` nor code that catches them on purpose.
+   * @param isGenerated whether the run uses generated calls so far.
+   * @param onFailed called while the error of such an assertion is constructed.
+   */
+  readonly watchCaught?: (isGenerated: () => boolean, onFailed: () => void) => () => readonly Error[];
   /** Call it before a check. The result says afterwards whether the check only makes assertions, so that returning nothing is its success. */
   readonly watchAssertions?: (check: () => unknown) => (hasFailedBefore: boolean) => boolean | 'unclear';
 }

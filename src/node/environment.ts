@@ -50,7 +50,9 @@ import { ERROR_LOOKUPS } from './linux/system-errors.js';
 import { withLinuxFlags } from './linux/real-flags.js';
 import { separateChunks } from './http/separate-chunks.js';
 import { watchAssertions } from './assertions/asserting-checks.js';
+import { watchCaught } from './assertions/caught-assertions.js';
 import { assertionOf } from './assertions/failed-assertions.js';
+import { isOfPlatform } from './platform-errors.js';
 import { writeThrough } from './net/socket-handle.js';
 import { fetchOfThread, isHttpMocked, isMockAgent } from './http/mocked-http.js';
 import { TEST_HOST } from '../simulation-api/discovery.js';
@@ -368,6 +370,8 @@ export const nodeEnvironment: Environment = {
   placeOf,
   show: shownValue,
   assertionOf,
+  isOfPlatform,
+  watchCaught,
   watchAssertions,
   attach(process) {
     const own = ownOf(process);

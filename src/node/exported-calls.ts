@@ -6,7 +6,7 @@ import type http from 'node:http';
 import type { RunningProcess } from '../core/environment.js';
 import { UsageError } from '../core/usage-error.js';
 import { isObject, messageWithCause } from '../core/values.js';
-import { isAssertion } from '../simulation-api/running-checks.js';
+import { isAssertion } from '../simulation-api/error-rule.js';
 import { isOperationFailed, OperationFailed } from '../simulation-api/sim.js';
 
 /** Above the usual ports of servers, and below those that the system assigns. */

@@ -8,6 +8,7 @@ import type { HostHandle } from '../core/hosts.js';
 import type { Micros, NodeId, Platform } from '../core/ports.js';
 import { framesBelow, running } from '../sim/guard/gate.js';
 import { watchEnd } from '../sim/hosts/hosts.js';
+import { Leftovers } from './leftovers.js';
 import { micros } from './sim.js';
 import { sleeper } from './sleeper.js';
 
@@ -42,6 +43,7 @@ function finished(this: object): Promise<unknown> | undefined {
 }
 
 export class Callers {
+  readonly leftovers = new Leftovers();
   readonly #test: Caller;
   readonly #rootName: string;
   /** The latest incarnation of each host that runs a function. */
@@ -49,7 +51,7 @@ export class Callers {
 
   /** @param rootName of the function that awaits the function of the simulation. */
   constructor(test: Platform, rootName: string) {
-    this.#test = { platform: test, process: running(), sleep: sleeper(test) };
+    this.#test = { platform: test, process: running(), sleep: sleeper(test, this.leftovers) };
     this.#rootName = rootName;
   }
 

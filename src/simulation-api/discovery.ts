@@ -127,12 +127,15 @@ export async function discover(
   let endAt: Micros = 0;
   let hasEnded = false;
   let hasGoneOn = false;
+  let areCallsOver = false;
   /** Faults cannot act at the steps of a workload's setup and final reads. */
   let countsSteps = driven === undefined;
   let learned: Learned = { baseline: NO_BASELINE };
   const recorder = ({ node, body, at }: TraceEvent): void => {
     if (hasEnded) return;
-    if (at <= timeoutMicros) endAt = at;
+    if (at <= timeoutMicros && !areCallsOver) endAt = at;
+    if (body.type === 'calls.last-timers') areCallsOver = true;
+    if (body.type === 'calls.call' && 'moment' in body && body.moment !== null) areCallsOver = false;
     if (body.type === 'phase' && 'phase' in body && body.phase === 'chaos') chaosAt = at;
     if (body.type === 'phase' && 'phase' in body && driven !== undefined) countsSteps = body.phase === 'chaos';
     if (body.type === 'boot' && node !== TEST_HOST) ('outside' in body ? outside : booted).add(node);

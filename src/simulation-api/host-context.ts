@@ -9,9 +9,8 @@ import { UsageError } from '../core/usage-error.js';
 import { messageOf } from '../core/values.js';
 import type { Environment, RunningProcess } from '../core/environment.js';
 import type { Caveat } from '../core/run.js';
-import { isProgrammingError } from '../core/programming-errors.js';
 import { keepEvidence, type Evidence, placeEvidence } from './checks.js';
-import { isAssertion } from './running-checks.js';
+import { ErrorRule, IF_EXPECTED, isAssertion } from './error-rule.js';
 import { handleUnder } from './service-faults.js';
 
 type Answer =
@@ -71,6 +70,14 @@ const brokenHandler = (node: string, error: Error): Caveat => ({
   text: `The request handler of '${node}' threw ${String(error)}. Its client got that as a failed request, which may hide a bug in the handler.`,
 });
 
+/** How a simulation judges the errors of handlers. */
+export interface HandlerJudge {
+  readonly rule: ErrorRule;
+  isDisturbed(): boolean;
+  /** Gets an assertion that has thrown. */
+  fail(error: Error): void;
+}
+
 export interface OwnContext {
   readonly context: HostContext;
   /** Whether the program answers requests. */
@@ -80,13 +87,13 @@ export interface OwnContext {
 /**
  * @param hostNames names of all hosts that have been started, for requests to one that does not exist.
  * @param simulated absent on a real machine.
- * @param fail gets an assertion that has thrown in a handler. Without it, that is a caveat.
+ * @param judge without it, only a programming error of a handler fails the run, and an assertion is a caveat.
  */
 export function hostContext(
   platform: Platform,
   hostNames: () => readonly string[],
   simulated?: Pick<RunningProcess, 'judgeRequest' | 'caveat' | 'work' | 'names'>,
-  fail?: (error: Error) => void,
+  judge?: HandlerJudge,
   environment?: Environment,
 ): OwnContext {
   const { transport, clock, node, tracer, random } = platform;
@@ -101,6 +108,21 @@ export function hostContext(
     const event: CheckEvent = { type: 'check.failed', check, expected, seen };
     keepEvidence(event, evidence);
     tracer.emit(event);
+  };
+
+  const judgeError = (error: unknown): void => {
+    if (error instanceof UsageError) return failRun('usage', 'correct use of kelpie-dst', error.message);
+    const rule = judge?.rule ?? new ErrorRule(undefined, environment);
+    const unexpected = rule.isMistake(error) ? (error as Error) : judge && rule.unexpectedIn(error, judge.isDisturbed());
+    if (unexpected === undefined) return void (isSuspect(error) && !rule.expects(error) && simulated?.caveat(brokenHandler(node, error)));
+    if (isAssertion(unexpected)) return judge?.fail(unexpected);
+    // The messages of the engine differ between versions of Node, so they stay out of the trace.
+    const seen = `the request handler of '${node}' threw`;
+    const cause = unexpected === error ? '' : `, because of ${String(unexpected)}`;
+    failRun('handler', 'a request handler has no programming error', seen, {
+      ...placeEvidence(environment, unexpected),
+      seen: `${seen} ${String(error)}${cause}${judge === undefined || rule.isMistake(unexpected) ? '' : `. ${IF_EXPECTED}`}`,
+    });
   };
 
   const answer = async (from: string, question: Question & Address): Promise<void> => {
@@ -118,16 +140,7 @@ export function hostContext(
       const body = await (verdict === undefined ? handle() : handleUnder(verdict, handle, clock));
       reply({ kind: 'answer', body: body ?? null });
     } catch (error) {
-      if (error instanceof UsageError) failRun('usage', 'correct use of kelpie-dst', error.message);
-      else if (fail !== undefined && isAssertion(error)) fail(error as Error);
-      else if (isProgrammingError(error, environment?.placeOf)) {
-        // The messages of the engine differ between versions of Node, so they stay out of the trace.
-        const seen = `the request handler of '${node}' threw`;
-        failRun('handler', 'a request handler has no programming error', seen, {
-          ...placeEvidence(environment, error),
-          seen: `${seen} ${String(error)}`,
-        });
-      } else if (isSuspect(error)) simulated?.caveat(brokenHandler(node, error));
+      judgeError(error);
       reply({ kind: 'failed', message: messageOf(error) });
     }
   };

@@ -3,7 +3,7 @@ import type { Platform } from '../core/ports.js';
 import type { EntryProgram, Environment, ProgramOptions, RunningProcess } from '../core/environment.js';
 import { UsageError } from '../core/usage-error.js';
 import type { Callers } from './callers.js';
-import { hostContext } from './host-context.js';
+import { type HandlerJudge, hostContext } from './host-context.js';
 import type { HostProgram, HostVersion, ServerProgram, Sim, SimHost, UpgradeOptions } from './sim.js';
 import type { HostHandle, HostOptions, Hosts, HostStart } from '../core/hosts.js';
 import { PROGRAM_OPTIONS, checkedOptions } from './host-options.js';
@@ -41,7 +41,7 @@ export function hostStarter(
   environment: Environment | undefined,
   callers?: Callers,
   onStart?: (name: string, options: HostOptions, handle: HostHandle<unknown>) => void,
-  onAssertion?: (error: Error) => void,
+  handlers?: HandlerJudge,
   reports?: ProgramReports,
 ): Sim['host'] {
   const started: string[] = [];
@@ -61,7 +61,7 @@ export function hostStarter(
       throw new UsageError(`host '${name}' needs a function or a path as a string, as in sim.host('${name}', './server.js')`);
     const start = async (own: Platform, process: RunningProcess): Promise<unknown> => {
       watch.starts();
-      const { context, handles } = hostContext(own, () => started, process, onAssertion, environment);
+      const { context, handles } = hostContext(own, () => started, process, handlers, environment);
       const returned = callers?.add({ platform: own, sleep: (ms) => context.sleep(ms), isAlive: () => process.isAlive() });
       const value = await program(context);
       if (handles() || process.tcp.isServing()) await new Promise<never>(() => undefined);

@@ -14,7 +14,9 @@ import type { Waiter } from './callers.js';
 import { type HistoryViolation, NAMESAKE, RecordedHistory } from './history.js';
 import type { CheckEvent } from './simulation-events.js';
 import { checkOptions, type OptionNames, rejectInput } from '../core/options.js';
+import { callStack } from '../sim/guard/call-stack.js';
 import { actingFor, running } from '../sim/guard/gate.js';
+import { ErrorRule, isAssertion } from './error-rule.js';
 
 /** How often `eventually` looks. */
 const LOOK_MICROS: Micros = 10_000;
@@ -43,9 +45,6 @@ class AssertionFailed extends Error {
 }
 
 const messageOf = (error: unknown): string => (error instanceof Error ? `${error.name}: ${error.message}` : String(error));
-
-/** Of `node:assert`, Chai or Vitest. */
-export const isAssertion = (error: unknown): boolean => (error as Partial<Error> | undefined)?.name === 'AssertionError';
 
 const isPromise = (value: unknown): value is PromiseLike<unknown> =>
   typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function';
@@ -116,24 +115,13 @@ const historyOf = ({ evidence, finding }: HistoryViolation): Evidence => ({
   ...(finding !== undefined && { finding }),
 });
 
-/** Enough for the callers of a helper, which may lie below frames of Node and of the simulator. */
-const FRAMES_MAX = 50;
-
-/** Its stack costs little until it is read. */
-function callStack(): Error {
-  const limit = Error.stackTraceLimit;
-  Error.stackTraceLimit = FRAMES_MAX;
-  const here = new Error('a check');
-  Error.stackTraceLimit = limit;
-  return here;
-}
-
 /** A check only looks: its reads of a clock take no time, its output is no event, and its random numbers are not those of the test. */
 function onlooker({ readsClock: _takesTime, print: _emits, asserts: _counts, ...world }: Ambient): Ambient {
   return { ...world, random: world.random.fork('checks') };
 }
 
 export class Checks {
+  readonly errors: ErrorRule;
   readonly #platform: Platform;
   readonly #stage: Stage<unknown>;
   readonly #environment: Environment | undefined;
@@ -147,6 +135,7 @@ export class Checks {
   readonly #histories: RecordedHistory[] = [];
   /** The world of the test, for checks that run between two callbacks. */
   readonly #ambient: Ambient | undefined;
+  readonly #takeCaught: (() => readonly Error[]) | undefined;
   #failed = false;
   #hasEnded = false;
 
@@ -154,6 +143,11 @@ export class Checks {
     this.#platform = platform;
     this.#stage = stage;
     this.#environment = environment;
+    this.errors = new ErrorRule(stage.mayThrow, environment);
+    const isGenerated = (): boolean => stage.calls.isUsed;
+    // A list of calls should end at the failure. Any other test gets until its end, since the error may be on its way to it.
+    const onFailed = (): void => void (isGenerated() && running()?.after(0, () => void (this.#hasEnded || this.#judgeCaught()), 'io'));
+    this.#takeCaught = environment?.watchCaught?.(isGenerated, onFailed);
     const own = running();
     this.#ambient = own && onlooker(own);
   }
@@ -261,6 +255,15 @@ export class Checks {
     this.#fail('assert', 'the assertion holds', error.message, this.#located(error, error.message));
   }
 
+  /** Fails the run for an assertion whose error has not arrived anywhere. */
+  #judgeCaught(): void {
+    for (const error of this.#takeCaught?.() ?? []) {
+      if (this.#failed || this.errors.selects(error)) continue;
+      const seen = `the error of a failed assertion has not reached the test: ${error.message}`;
+      this.#failUnlessPast('assert', 'the assertion holds', seen, this.#located(error, error.message));
+    }
+  }
+
   /** A check of this package has failed, where it must not throw. @param error shows the place in the user's code. */
   found(check: string, expected: string, seen: string, evidence: Evidence, error?: Error): void {
     this.#failUnlessPast(check, expected, seen, { ...(error && this.#located(error)), ...evidence });
@@ -336,6 +339,7 @@ export class Checks {
   /** The function has returned, so histories are complete. */
   ended(): void {
     this.#hasEnded = true;
+    this.#judgeCaught();
     // The run may stop within this step.
     this.#step();
     for (const [nth, history] of this.#histories.entries()) {

@@ -24,6 +24,7 @@ export const SIMULATION_OPTIONS: OptionNames<SimulationOptions> = {
   invariants: true,
   specs: true,
   failsOnCrash: true,
+  mayThrow: true,
   needsPassingRun: true,
   timeInCallbacks: true,
 };
@@ -80,6 +81,8 @@ function withNumbers(options: SimulationOptions): SimulationOptions {
 function checkValues(owner: string, options: SimulationOptions): void {
   checkFaults(owner, options.faults);
   const { withoutFaults = [], describeMessage } = options;
+  if (!['boolean', 'function'].includes(typeof (options.mayThrow ?? false)))
+    throw new UsageError(`${owner}: mayThrow must be true, false or a function, not ${JSON.stringify(options.mayThrow)}`);
   if (describeMessage !== undefined && typeof describeMessage !== 'function')
     throw new UsageError(`${owner}: describeMessage must be a function`);
   if (!Array.isArray(withoutFaults) || withoutFaults.some((id) => typeof id !== 'string'))
@@ -118,6 +121,7 @@ export function withSettings<S extends Scenario>(owner: string, scenario: S, set
     ...(onlyEffects === undefined ? {} : { onlyEffects }),
     ...(withoutEffects === undefined ? {} : { withoutEffects }),
     ...(describeMessage === undefined ? {} : { describeMessage }),
+    ...(options.mayThrow === undefined ? {} : { mayThrow: options.mayThrow }),
     ...(withoutFaults === undefined ? {} : { withoutFaults }),
     ...(invariants === undefined ? {} : { invariants: withInvariants(owner, scenario.invariants, invariants) }),
     ...(specs === undefined ? {} : { specs: withSpecs(owner, scenario.specs ?? [], specs) }),

@@ -218,6 +218,11 @@ export interface SimulationOptions extends RetiredOptions {
   readonly specs?: readonly (SpecOptions | LoggedSpec)[];
   /** A host that dies of an uncaught error fails the run, even if it would restart. False allows that. */
   readonly failsOnCrash?: boolean;
+  /**
+   * The errors that generated calls, request handlers and the operations of a workload may throw without any fault: those for which the function
+   * returns true, or with `true` all but programming errors. A failed assertion or a `ReferenceError` that reaches the simulator always fails the run.
+   */
+  readonly mayThrow?: boolean | ((error: Error) => boolean);
   /** A storm is undecided if no run of the simulation has passed, even if all failures are accepted. False turns that off. */
   readonly needsPassingRun?: boolean;
   /** In most seeds, each read of a clock takes a few microseconds, so two reads in one callback differ. False turns that off. */

@@ -14,7 +14,7 @@ import { Checks } from './running-checks.js';
 import { statedChecks, statedGoal } from './checks.js';
 import { discover, type Discovery, type Found, firstLatencyOf } from './discovery.js';
 import { idOf } from './id.js';
-import { topicOfMessage } from './host-context.js';
+import { type HandlerJudge, topicOfMessage } from './host-context.js';
 import { hostStarter, type ProgramReports } from './host-starter.js';
 import { addedMicros, NO_PACE } from './pace.js';
 import { repeatingRandom } from './repeating-random.js';
@@ -27,6 +27,7 @@ import { checkOptions, checkTestOptions, type OptionNames, rejectInput } from '.
 import { checkNoLateOptions, SIMULATION_OPTIONS, withSettings } from './settings.js';
 import { ANY_POINT } from '../sim/injection/buggify-points.js';
 import { FIRST_RUN_PASSES } from '../sim/run/asked.js';
+import { leftoversBySim } from './leftovers.js';
 import { linkControl } from './links.js';
 import { randomOf } from '../sim/random.js';
 import { drawRollout } from '../core/rollout.js';
@@ -168,8 +169,14 @@ export function simulationOf({ owner, name, options, program, driver }: Definiti
       caveat: (caveat) => stage.caveat(caveat),
       atEnd: (callback) => void atEnd.push(callback),
     };
-    const host = hostStarter(stage.hosts, scenario.environment, callers, onStart, (error) => running.thrown(error), reports);
+    const handlers: HandlerJudge = {
+      rule: running.errors,
+      isDisturbed: () => stage.isDisturbed(),
+      fail: (error: Error) => running.thrown(error),
+    };
+    const host = hostStarter(stage.hosts, scenario.environment, callers, onStart, handlers, reports);
     const sim = simOf(platform, stage, running, callers, host, scenario.environment);
+    leftoversBySim.set(sim, callers.leftovers);
     const returned: unknown = await stage.parts.program(sim);
     if (driver !== undefined) await driver.run({ sim, checks: running, stage, started }, returned);
     const hasPrevious = [...started.values()].some(({ options: given }) => 'previous' in given);
@@ -305,7 +312,8 @@ function simOf(
     sleep: (ms) => callers.sleep(ms),
     now: () => (clock.monotonicMicros() - begun) / 1_000,
     random: repeatingRandom(random),
-    calls: () => (calls ??= new CallsOfRun(new Judge(stage, checks, environment), random.fork('calls'))).begin(callers.process()),
+    calls: () =>
+      (calls ??= new CallsOfRun(new Judge(stage, checks, environment, callers.leftovers), random.fork('calls'))).begin(callers.process()),
     draw(arbitrary) {
       const number = String(drawn++);
       const { value, text } = drawValue(arbitrary, values.fork(number), workloadOf(stage).values[number] ?? FIRST_VALUE);

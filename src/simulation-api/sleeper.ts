@@ -5,6 +5,7 @@
 import type { Platform } from '../core/ports.js';
 import { UsageError } from '../core/usage-error.js';
 import { turnCost } from '../sim/kernel/event-loop.js';
+import type { Leftovers } from './leftovers.js';
 import { micros } from './sim.js';
 
 /** Most microtasks between two tasks that wake together. */
@@ -20,7 +21,7 @@ interface Delay {
 }
 
 /** Tasks that wake at the same moment share one event. Each then takes one of the run's delays, as the seed decides. */
-export function sleeper({ clock, random }: Pick<Platform, 'clock' | 'random'>): (ms: number) => Promise<void> {
+export function sleeper({ clock, random }: Pick<Platform, 'clock' | 'random'>, leftovers?: Leftovers): (ms: number) => Promise<void> {
   const turns = random.fork('turns');
   const loopTurnsMax = turns.pick(LOOP_TURNS_MAX);
   const delays = Array.from(
@@ -41,13 +42,18 @@ export function sleeper({ clock, random }: Pick<Platform, 'clock' | 'random'>): 
     const at = now + (isYield ? turnCost(spins) : micros(ms));
     let wake = wakes.get(at);
     if (wake === undefined) {
-      wake = clock.sleep(at - now).then(() => {
+      const { promise, resolve, reject } = Promise.withResolvers<void>();
+      const wakeUp = (): void => {
         wakes.delete(at);
         if (isYield) spins++;
-      });
+        resolve();
+      };
+      clock.sleep(at - now).then(leftovers?.add(wakeUp) ?? wakeUp, reject);
+      wake = promise;
       wakes.set(at, wake);
     }
     await wake;
+    if (leftovers?.isAbandoned === true) return;
     const { loopTurns, microtasks } = turns.pick(delays);
     for (let left = loopTurns; left > 0; left--) await clock.sleep(0);
     for (let left = microtasks; left > 0; left--) await Promise.resolve();

@@ -4,10 +4,13 @@ import {
   type CallGap,
   type CallPlan,
   DELAYS_MS,
+  isNested,
+  LONG_DELAYS_MS,
   PLAN_FITS,
   type PlannedArgument,
   type PlannedCall,
   SHORT_DELAYS,
+  TIMER_SIDES,
 } from '../../../src/core/call-plan.js';
 import type { Case } from '../../../src/core/run.js';
 import { canonical } from '../../../src/core/trace.js';
@@ -80,10 +83,16 @@ function withGap(plan: CallPlan, at: number, gap: CallGap): CallPlan {
   return call === undefined ? { ...plan, closeGap: gap } : withCalls(plan, plan.calls.with(at, { ...call, gap }));
 }
 
-/** The shorter ones. Any delay is simpler than a call inside a callback. */
+/** The shorter ones. A short delay is simpler than a call inside a callback, or a wait for a timer. */
 function simplerDelays(gap: CallGap): readonly CallDelay[] {
-  if (gap === 'callback') return DELAYS;
-  return typeof gap === 'number' ? [...SHORT_DELAYS, ...DELAYS_MS.filter((ms) => ms < gap)] : DELAYS.slice(0, DELAYS.indexOf(gap));
+  if (isNested(gap)) return DELAYS;
+  if (gap === 'timeouts') return [...DELAYS, { timer: 0, side: 'after' }];
+  if (typeof gap === 'object') {
+    const nearer = Array.from({ length: gap.timer }, (_, timer) => ({ ...gap, timer }));
+    return [...DELAYS, ...nearer, ...TIMER_SIDES.slice(0, TIMER_SIDES.indexOf(gap.side)).map((side) => ({ ...gap, side }))];
+  }
+  if (typeof gap === 'number') return [...SHORT_DELAYS, ...[...DELAYS_MS, ...LONG_DELAYS_MS].filter((ms) => ms < gap)];
+  return DELAYS.slice(0, DELAYS.indexOf(gap));
 }
 
 /** Without one call, and with the following one at about its former time. */
@@ -93,7 +102,7 @@ function* withoutCall(plan: CallPlan, at: number): Iterable<CallPlan> {
   const without = withCalls(plan, plan.calls.toSpliced(at, 1));
   yield without;
   yield withGap(without, at, typeof own === 'number' && typeof next === 'number' ? own + next : own);
-  if (own === 'callback' || next === 'callback') for (const gap of ['turn', 20, 400] as const) yield withGap(without, at, gap);
+  if (isNested(own) || isNested(next)) for (const gap of ['turn', 20, 400] as const) yield withGap(without, at, gap);
 }
 
 /** Without the calls of callbacks that a removed call has caused, so that the later ones keep their behaviour. */

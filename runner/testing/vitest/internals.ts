@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import * as vitest from 'vitest';
 import type { RunnerTestCase, RunnerTestSuite, TestContext } from 'vitest';
 import type { Callable } from '../../../src/core/ambient.js';
+import type { Run } from '../../../src/core/run.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { isCancellingTimeout, withoutFirstTimeout } from '../../../src/sim/guard/escapes.js';
 import { asObject, globalObject, isSimulating, loading, memberOf } from '../../../src/sim/guard/gate.js';
@@ -52,6 +53,15 @@ interface RuntimeConfig {
 }
 
 export const runtimeConfig = (): RuntimeConfig => memberOf(globalObject('__vitest_worker__'), 'config') as RuntimeConfig;
+
+/** Throws UsageError for a run that has failed because of the pool. In a `vm` context, Node's own code sees other globals than the test. */
+export function checkPool({ reason = '' }: Run): void {
+  const pool = memberOf(memberOf(globalObject('__vitest_worker__'), 'ctx'), 'pool');
+  if (typeof pool !== 'string' || !pool.startsWith('vm') || !reason.includes('used the real')) return;
+  throw new UsageError(
+    `Vitest's pool '${pool}' is not supported: there, parts of Node such as fetch escape the simulation. Use the pool 'forks' or 'threads'.`,
+  );
+}
 
 /** Whether the test has taken its own `expect` from its context. Vitest then counts the assertions of that one. */
 export const hasOwnExpect = (context: TestContext): boolean => memberOf(context, '_local') === true;

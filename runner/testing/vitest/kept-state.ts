@@ -8,12 +8,16 @@ import { authorOf, PLATFORM } from '../../../src/node/call-sites.js';
 import type { LeftOpen } from '../../../src/node/net/left-open.js';
 import { listenForRandomness } from '../../../src/sim/guard/chance.js';
 import { framesBelow, running, unguarded } from '../../../src/sim/guard/gate.js';
-import { type Timeout, watchTimers } from '../../../src/sim/guard/timer-handles.js';
+import { pendingTimers, type Timeout } from '../../../src/sim/guard/timer-handles.js';
+import { type Leftovers, leftoversBySim } from '../../../src/simulation-api/leftovers.js';
+import type { Sim } from '../../../src/simulation-api/sim.js';
 
 /** An id or a key is shorter. */
 const POOL_BYTES_MIN = 128;
 const FRAMES_MAX = 12;
 const NAMED_MAX = 4;
+/** The rest of a test that has failed may wait again and again. */
+const ROUNDS_MAX = 3;
 
 /** Of this thread, since an earlier test may have left it. */
 const pools = new Set<string>();
@@ -31,18 +35,27 @@ function noteRandomness(filledBytes: number): void {
   pools.add(`a pool of random bytes in ${path.replace(/^.*node_modules[\\/]/, '')}`);
 }
 
+/** `cut`: the run has failed, and what the test has begun runs to its end. `hung`: its timers may never return. */
+export type Ending = 'passed' | 'cut' | 'hung';
+
 export class KeptState {
   readonly open: LeftOpen = new Set();
   #timers: ReadonlySet<Timeout> = new Set();
+  #leftovers: Leftovers | undefined;
   #usesBefore = 0;
   #hasClosed = false;
 
   /** Call it as the test, at the start of a run. */
-  beginRun(): void {
-    const ambient = running();
+  beginRun(sim: Sim): void {
     listenForRandomness(noteRandomness);
     this.#usesBefore = randomUses;
-    if (ambient !== undefined) this.#timers = watchTimers(ambient);
+    this.#leftovers = leftoversBySim.get(sim);
+    this.#watchTimers();
+  }
+
+  #watchTimers(): void {
+    const ambient = running();
+    if (ambient !== undefined) this.#timers = pendingTimers(ambient);
   }
 
   get hasUsedRandomness(): boolean {
@@ -50,22 +63,38 @@ export class KeptState {
   }
 
   /**
-   * What to call in a simulation of its own after a run. Undefined if the run has left nothing.
-   * @param firesTimers a module that waits for its timer would otherwise wait in all later runs.
+   * What to call after a run, each in a simulation of its own. A module that waits for its timer would otherwise wait in all later runs.
    */
-  closing(firesTimers: boolean): (() => void) | undefined {
+  *closings(ending: Ending): Iterable<() => void> {
+    const leftovers = ending === 'cut' ? this.#leftovers : undefined;
+    this.#leftovers = undefined;
+    try {
+      yield* this.#closing(() => ending !== 'hung', leftovers);
+      for (let round = 1; round < ROUNDS_MAX && ending === 'cut'; round++) yield* this.#closing(() => true);
+      leftovers?.stop();
+      // A loop of the test must not go on, or it would make the module set its timer again.
+      if (ending === 'cut') yield* this.#closing(({ isSleep }) => !isSleep);
+    } finally {
+      leftovers?.stop();
+      this.#timers = new Set();
+    }
+  }
+
+  /** Yields nothing if nothing is left. */
+  *#closing(fires: (timeout: Timeout) => boolean, leftovers?: Leftovers): Iterable<() => void> {
     const timers = [...this.#timers];
     const open = [...this.open];
-    this.#timers = new Set();
     this.open.clear();
     for (const { _repeat: ms } of timers) if (ms !== null) intervals.add(`an interval of ${ms} ms, which stopped with its run`);
-    const due = firesTimers ? timers.filter(({ _repeat: ms }) => ms === null).sort((a, b) => a._idleTimeout - b._idleTimeout) : [];
-    if (open.length + due.length === 0) return undefined;
+    const due = timers.filter((timer) => timer._repeat === null && fires(timer)).sort((a, b) => a._idleTimeout - b._idleTimeout);
+    if (open.length + due.length === 0 && leftovers?.isEmpty !== false) return;
     this.#hasClosed ||= open.length > 0;
-    return () => {
+    yield () => {
+      this.#watchTimers();
       // Each in its own callback, since a listener may throw.
       for (const one of open) running()?.after(0, () => one.abandon());
       for (const timer of due) timer.fireAfter(1_000);
+      leftovers?.finish();
     };
   }
 

@@ -35,13 +35,18 @@ export class RunTimeout {
   /** Returns the function that cancels it. */
   start(what: 'Test' | 'Hook', { ms, isOwn }: TestTimeout): () => void {
     if (!(ms > 0 && ms < TIMER_MILLIS_MAX)) return () => undefined;
-    const timer = this.#clock.after(ms * 1_000, () => {
+    let excusedMicros = this.#stage.excusedMicros();
+    const expire = (): void => {
+      const addedMicros = this.#stage.excusedMicros() - excusedMicros;
+      excusedMicros += addedMicros;
+      if (addedMicros > 0) return void (timer = this.#clock.after(Math.max(addedMicros, ms * 1_000), expire));
       // Faults may hold a correct test up for any time.
       if ((this.usesSim && !isOwn) || this.#stage.quietSinceMicros() !== 0) return;
       this.#reject?.(
         new Error(`${what} timed out in ${ms}ms of simulated time. If it is meant to take longer, pass a timeout as its last argument.`),
       );
-    });
+    };
+    let timer = this.#clock.after(ms * 1_000, expire);
     return () => timer.cancel();
   }
 }

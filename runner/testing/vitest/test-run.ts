@@ -108,6 +108,10 @@ export class TestRun {
     this.#passed = running();
   }
 
+  get hasPassed(): boolean {
+    return this.#passed !== undefined;
+  }
+
   /** Call it after each event. A soft assertion in a callback that the test has left behind is judged like any other error of one. */
   throwLateSoftErrors(): void {
     if (this.#passed === undefined || (this.#task.result?.errors?.length ?? 0) <= this.#errorsBefore) return;

@@ -15,7 +15,7 @@ import type { Sim } from '../../../src/simulation-api/sim.js';
 import { surroundRuns, watched } from '../run-here.js';
 import type { SharedModules } from '../unrepeated.js';
 import { EarlierFiles } from './earlier-files.js';
-import { KeptState } from './kept-state.js';
+import { type Ending, KeptState } from './kept-state.js';
 import { RunSnapshots } from './run-snapshots.js';
 import { RunTimeout, type TestTimeout } from './run-timeout.js';
 import { AssertionCounts } from './assertion-counts.js';
@@ -27,7 +27,7 @@ import { testEnvironment } from '../../../src/node/environment.js';
 import { TestFiles } from '../../../src/node/fs/test-files.js';
 import { listeningServers, serveInRun } from './real-servers.js';
 import { usersFrames } from '../simulation-failure.js';
-import { readRealSnapshots, type Task } from './internals.js';
+import { checkPool, readRealSnapshots, type Task } from './internals.js';
 import { progressReported } from '../vitest-imports.js';
 import { hasUnloadedModules, keepImports, withImports } from '../vitest-modules.js';
 import { HiddenEffects } from './hidden-effects.js';
@@ -105,7 +105,7 @@ export class TestRuns {
     };
     const servers = listeningServers();
     const program = (sim: Sim): unknown => {
-      this.#kept.beginRun();
+      this.#kept.beginRun(sim);
       serveInRun(servers);
       return body && this.#current?.start(sim, body);
     };
@@ -143,6 +143,7 @@ export class TestRuns {
   }
 
   reported(run: Run, isFirst: boolean, trace: readonly TraceEvent[]): readonly string[] {
+    checkPool(run);
     this.#current = this.#failed.get(run) ?? (isFirst ? this.#first : this.#current);
     const ofModules = hasUnloadedModules() ? ['', LOADED_AGAIN] : [];
     const advice = earlierFiles.get(this.#task.file)?.adviceFor(trace, this.#files.written);
@@ -195,12 +196,13 @@ export class TestRuns {
     this.#counts.beginRun();
     expect.getState().snapshotState.clearTest(task.id);
     let isDiscarded = false;
-    let hasReturned = false;
+    let ending: Ending = 'hung';
     try {
       if (!areHooksInside) await hooks.setUp();
       const result = await work();
       this.#hasUsedRandomness = this.#kept.hasUsedRandomness;
-      hasReturned = run.isOver;
+      if (run.hasPassed) ending = 'passed';
+      else if (run.isOver || result?.run.verdict !== 'hang') ending = 'cut';
       run.restoreLateSoftErrors();
       if (result?.run.verdict !== 'pass') {
         isDiscarded = true;
@@ -212,7 +214,7 @@ export class TestRuns {
     } finally {
       try {
         for (const cleanup of hooks.cleanups()) await (areHooksInside ? cleanUpApart(cleanup) : cleanup());
-        await this.#close(run, hasReturned);
+        await this.#close(run, ending);
       } finally {
         if (isDiscarded) run.takeSoftErrors();
         run.onFailed = task.onFailed?.splice(callbacksBefore);
@@ -224,12 +226,13 @@ export class TestRuns {
   }
 
   /** What the listeners and timers of the run do now fails no test: Vitest would see it only if the file ran long enough. */
-  async #close(run: TestRun, firesTimers: boolean): Promise<void> {
-    const closing = this.#kept.closing(firesTimers);
-    if (closing === undefined) return;
-    const errorsBefore = this.#task.result?.errors?.length ?? 0;
-    const { assertion } = (await cleanUpApart(closing)).run;
-    if (assertion !== undefined) this.#caveats.push(failsLater(assertion.summary));
-    run.dropSoftErrors(errorsBefore);
+  async #close(run: TestRun, ending: Ending): Promise<void> {
+    for (const closing of this.#kept.closings(ending)) {
+      const errorsBefore = this.#task.result?.errors?.length ?? 0;
+      const { assertion, verdict } = (await cleanUpApart(closing)).run;
+      if (assertion !== undefined && ending === 'passed') this.#caveats.push(failsLater(assertion.summary));
+      run.dropSoftErrors(errorsBefore);
+      if (verdict === 'hang') return;
+    }
   }
 }

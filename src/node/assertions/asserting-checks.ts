@@ -6,11 +6,9 @@ import type { Node } from 'oxc-parser';
 import type { Environment } from '../../core/environment.js';
 import { loading } from '../../sim/guard/gate.js';
 import { library } from '../loader/libraries.js';
+import { isAssertion, isFunction, nodesIn } from './syntax.js';
 
 const VITEST_EXPECT = Symbol.for('expect-global');
-
-/** Other libraries count no calls. Compilers rename an import, so the names of methods count too. */
-const ASSERTION = /^(?:(?:assert|expect)\d*|ok|equal|notEqual|(?:notS|s)trictEqual|(?:notD|d)eep(?:Strict)?Equal)$/;
 
 interface Shape {
   /** `call`: it passes on the result of a function, which may be an assertion or a search. */
@@ -20,25 +18,6 @@ interface Shape {
 
 /** By source. The code of a thread bounds it. */
 const shapes = new Map<string, Shape>();
-
-const isFunction = (node: Node): boolean => 'params' in node && 'body' in node;
-
-function nodesIn(node: Node, entersFunctions: boolean): readonly Node[] {
-  const children = (library('oxc-parser').visitorKeys[node.type] ?? []).flatMap(
-    (key) => (Reflect.get(node, key) as Node | Node[] | null) ?? [],
-  );
-  return children.flatMap((child) => (child && (entersFunctions || !isFunction(child)) ? [child, ...nodesIn(child, entersFunctions)] : []));
-}
-
-/** The names in `a.b(c).d`, without those in arguments. */
-function chainOf(node: Node): readonly string[] {
-  if (node.type === 'Identifier') return [node.name];
-  if (node.type === 'CallExpression') return chainOf(node.callee);
-  if (node.type === 'MemberExpression') return [...chainOf(node.object), ...chainOf(node.property)];
-  return node.type === 'SequenceExpression' ? node.expressions.flatMap(chainOf) : [];
-}
-
-const isAssertion = (node: Node): boolean => node.type === 'CallExpression' && chainOf(node).some((name) => ASSERTION.test(name));
 
 function resultOf(returned: Node): Shape['result'] {
   const node = returned.type === 'AwaitExpression' ? returned.argument : returned;

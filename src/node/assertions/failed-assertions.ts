@@ -81,5 +81,8 @@ export function assertionOf(error: unknown): FailedAssertion | undefined {
   return assertion;
 }
 
+/** Whether `assertionOf` has got it: then it has reached the simulator, which judges it. */
+export const isDescribed = (error: Error): boolean => described.has(error);
+
 /** Undefined for an assertion without values, and for one of another thread. */
 export const forRunner = ({ details }: FailedAssertion): ForRunner | undefined => forRunners.get(details);

@@ -15,7 +15,8 @@ const PLACES_KEPT_MAX = 1_000;
 const files = new Map<string, SourceFile | undefined>();
 const places = new Map<string, FailurePlace | undefined>();
 
-function usersFile(address: string): SourceFile | undefined {
+/** Undefined for a file of a package. Reads the real disk. */
+export function usersFile(address: string): SourceFile | undefined {
   if (!files.has(address)) {
     try {
       const isWritten = authorOfFile(address) === USER && !SINGLE_MODULE.test(address) && !address.includes('node_modules');

@@ -107,7 +107,7 @@ export class SourceFile {
     if (first !== undefined && (isNamed || !isLiteral(first))) return callee + this.#codeOf(first);
     // The literal of any other call is what it expects, as in `toBe(1)`.
     const isMessage = node.type === 'NewExpression' || (first === undefined ? this.#isResult(node) : this.#codeOf(first) === 'false');
-    for (const outer of isMessage ? this.#ancestorsOf(node) : []) {
+    for (const outer of isMessage ? this.ancestorsOf(node) : []) {
       if (isFunction(outer)) break;
       if ('alternate' in outer) return [callee, this.#codeOf(outer.test), contains(outer.consequent, node)].join();
       if (outer.type === 'LogicalExpression' && contains(outer.right, node)) return callee + this.#codeOf(outer.left);
@@ -116,13 +116,13 @@ export class SourceFile {
   }
 
   #isResult(node: Node): boolean {
-    const outer = this.#ancestorsOf(node).find(({ type }) => type !== 'ConditionalExpression' && type !== 'LogicalExpression');
+    const outer = this.ancestorsOf(node).find(({ type }) => type !== 'ConditionalExpression' && type !== 'LogicalExpression');
     return outer?.type === 'ReturnStatement' || outer?.type === 'ArrowFunctionExpression';
   }
 
   /** The functions around a node. A callback has the string that its call begins with, such as the name of a simulation or a route. */
   #scopeOf(node: Node): string {
-    const names = this.#ancestorsOf(node).flatMap((outer) => {
+    const names = this.ancestorsOf(node).flatMap((outer) => {
       if (!isFunction(outer)) return [];
       const owner = outer.type === 'FunctionDeclaration' ? outer : (this.#parents.get(outer) ?? outer);
       if ('key' in owner) return [owner.key];
@@ -131,9 +131,14 @@ export class SourceFile {
     return names.map((name) => this.#codeOf(name)).join();
   }
 
-  #ancestorsOf(node: Node): readonly Node[] {
+  has(pattern: RegExp): boolean {
+    return pattern.test(this.#text);
+  }
+
+  /** The nearest first. */
+  ancestorsOf(node: Node): readonly Node[] {
     const parent = this.#parents.get(node);
-    return parent === undefined ? [] : [parent, ...this.#ancestorsOf(parent)];
+    return parent === undefined ? [] : [parent, ...this.ancestorsOf(parent)];
   }
 
   #codeOf(node: Span): string {

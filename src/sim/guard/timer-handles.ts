@@ -3,6 +3,7 @@ import type { Ambient, Callable, ProcessTimer } from '../../core/ambient.js';
 import { Attached } from '../../core/attached.js';
 import type { Random } from '../../core/ports.js';
 import { TIMER_MILLIS_MAX } from '../../core/time.js';
+import { callStack } from './call-stack.js';
 import { currentRun, running } from './gate.js';
 
 /** For one incarnation of a process. */
@@ -11,21 +12,29 @@ interface Timers {
   /** Active timers whose number was used. */
   readonly byNumber: Map<number, Timeout>;
   readonly warned: Set<string>;
-  /** See `watchTimers`. */
-  pending?: Set<Timeout>;
+  readonly pending: Set<Timeout>;
 }
 
 const byIncarnation = new Attached<Random, Timers>();
+const byRun = new Attached<object, Timers[]>();
 
 function timersOf(ambient: Ambient): Timers {
-  const timers = byIncarnation.get(ambient.random) ?? { lastNumber: 0, byNumber: new Map(), warned: new Set() };
+  const known = byIncarnation.get(ambient.random);
+  if (known !== undefined) return known;
+  const timers: Timers = { lastNumber: 0, byNumber: new Map(), warned: new Set(), pending: new Set() };
   byIncarnation.set(ambient.random, timers);
+  const run = currentRun();
+  if (run !== undefined) byRun.set(run, [...(byRun.get(run) ?? []), timers]);
   return timers;
 }
 
-/** The timers of a process that it sets from now on, for as long as they are pending. */
-export function watchTimers(ambient: Ambient): ReadonlySet<Timeout> {
-  return (timersOf(ambient).pending ??= new Set());
+/** The timeouts and intervals of a process. The set stays current. */
+export const pendingTimers = (ambient: Ambient): ReadonlySet<Timeout> => timersOf(ambient).pending;
+
+/** Those of all processes of the current run, including processes that have ended. */
+export function pendingTimersOfRun(): readonly Timeout[] {
+  const run = currentRun();
+  return ((run && byRun.get(run)) ?? []).flatMap(({ pending }) => [...pending]);
 }
 
 export const timerWithNumber = (ambient: Ambient, number: number): Timeout | undefined => timersOf(ambient).byNumber.get(number);
@@ -89,9 +98,15 @@ export class Timeout extends Handle {
   readonly #fire: (timer: Timeout) => void;
   #number: number | undefined;
   #isCleared = false;
+  #dueMicros = 0;
+  readonly #origin: Error | undefined;
+  readonly #callback: Callable | undefined;
 
-  constructor(ambient: Ambient, millis: number, repeats: boolean, fire: (timer: Timeout) => void) {
+  /** @param callback the program's own function, if it has given one. */
+  constructor(ambient: Ambient, millis: number, repeats: boolean, fire: (timer: Timeout) => void, callback?: Callable) {
     super();
+    this.#origin = repeats ? callStack() : undefined;
+    this.#callback = callback;
     this.#ambient = ambient;
     this._idleTimeout = millis;
     this._repeat = repeats ? millis : null;
@@ -100,8 +115,10 @@ export class Timeout extends Handle {
   }
 
   #arm(micros: number): void {
-    if (this.#number !== undefined) timersOf(this.#ambient).byNumber.set(this.#number, this);
-    byIncarnation.get(this.#ambient.random)?.pending?.add(this);
+    const { byNumber, pending } = timersOf(this.#ambient);
+    if (this.#number !== undefined) byNumber.set(this.#number, this);
+    pending.add(this);
+    this.#dueMicros = this.#ambient.monotonicMicros() + micros;
     this.begin(this.#ambient.after(micros, () => this.#run(), 'timers'));
   }
 
@@ -123,8 +140,25 @@ export class Timeout extends Handle {
   #forget(): void {
     this.pending?.cancel();
     this.pending = undefined;
-    byIncarnation.get(this.#ambient.random)?.pending?.delete(this);
-    if (this.#number !== undefined) timersOf(this.#ambient).byNumber.delete(this.#number);
+    const { byNumber, pending } = timersOf(this.#ambient);
+    pending.delete(this);
+    if (this.#number !== undefined) byNumber.delete(this.#number);
+  }
+
+  /** Negative if it is late, or if its process has ended. */
+  get microsLeft(): number {
+    return this.#dueMicros - this.#ambient.monotonicMicros();
+  }
+
+  /** For an interval: its stack shows where it was set. */
+  get origin(): Error | undefined {
+    return this.#origin;
+  }
+
+  /** Whether it only settles a promise, as `await sleep(100)` does. The functions that do so are native and have no name. */
+  get isSleep(): boolean {
+    const callback = this.#callback;
+    return callback === undefined || (callback.name === '' && String(callback).includes('[native code]'));
   }
 
   close(): this {

@@ -21,9 +21,9 @@ export function asyncContext(type: string): AsyncContext | undefined {
   return resource === null ? undefined : new resource(type);
 }
 
-type Start = (ambient: Ambient, delay: unknown, fire: (handle: object) => void) => Timeout | Immediate;
+type Start = (ambient: Ambient, delay: unknown, fire: (handle: object) => void, callback?: Callable) => Timeout | Immediate;
 
-const timeout: Start = (ambient, delay, fire) => new Timeout(ambient, delayMillis(ambient, delay), false, fire);
+const timeout: Start = (ambient, delay, fire, callback) => new Timeout(ambient, delayMillis(ambient, delay), false, fire, callback);
 const interval: Start = (ambient, delay, fire) => new Timeout(ambient, delayMillis(ambient, delay), true, fire);
 const immediate: Start = (ambient, _delay, fire) => new Immediate(ambient, fire);
 
@@ -38,10 +38,11 @@ function startTimer(api: string, start: Start): Rule {
       const callback = args[0] as Callable;
       const given = args.slice(start === immediate ? 1 : 2);
       const context = asyncContext(start === immediate ? 'Immediate' : 'Timeout');
-      return start(ambient, args[1], (handle) => {
+      const fire = (handle: object): void => {
         if (context === undefined) Reflect.apply(callback, handle, given);
         else context.runInAsyncScope(callback, handle, ...given);
-      });
+      };
+      return start(ambient, args[1], fire, callback);
     },
   };
 }
@@ -190,8 +191,7 @@ const abortSignal: Record<string, Rule> = {
       const abort = (): void => controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError'));
       const context = asyncContext('Timeout');
       const fire = context === undefined ? abort : (): void => void context.runInAsyncScope(abort, undefined);
-      const timer = ambient.after(Math.trunc(Number(millis)) * 1000, fire, 'timers');
-      timer.keepsRunning?.(false);
+      new Timeout(ambient, Math.trunc(Number(millis)), false, fire).unref();
       return controller.signal;
     },
   },

@@ -12,6 +12,8 @@ export class SimCalendar implements Calendar {
   readonly #listeners: TraceListener[] = [];
   #extendedMicros: Micros = 0;
   #movedMicros: Micros = 0;
+  #excusedMicros: Micros = 0;
+  #excusedUntil: Micros = 0;
 
   constructor(kernel: Kernel) {
     this.#kernel = kernel;
@@ -47,6 +49,23 @@ export class SimCalendar implements Calendar {
   extendLimit(micros: Micros): void {
     this.#extendedMicros += micros;
     this.#kernel.simMicrosMax += micros;
+  }
+
+  /** The next so many microseconds count towards no limit. Calls may overlap. */
+  excuse(micros: Micros): void {
+    const added = Math.max(0, micros - this.excusedMicrosLeft);
+    this.#excusedUntil = Math.max(this.#excusedUntil, this.#kernel.now() + micros);
+    this.#excusedMicros += added;
+    this.extendLimit(added);
+  }
+
+  get excusedMicrosLeft(): Micros {
+    return Math.max(0, this.#excusedUntil - this.#kernel.now());
+  }
+
+  /** How much excused time has passed. */
+  get excusedMicros(): Micros {
+    return this.#excusedMicros - this.excusedMicrosLeft;
   }
 
   observe(listener: TraceListener): void {

@@ -2,8 +2,10 @@
  * A test runner fails a file for an error in a callback that a test has not awaited. So the process of a simulation's function outlives that
  * function, and what it has left pending gets a turn after the last phase. Other hosts respond meanwhile, but only the test is judged.
  */
+import type { Environment } from '../../core/environment.js';
 import type { Micros } from '../../core/ports.js';
 import type { TraceEvent } from '../../core/trace.js';
+import { pendingTimers } from '../guard/timer-handles.js';
 import type { Thrown } from '../hosts/failures.js';
 import type { Machine } from '../hosts/machine.js';
 import type { Ending, Kernel } from '../kernel/kernel.js';
@@ -22,6 +24,11 @@ const STEADY_MICROS: Micros = 100_000;
 const lateError = (micros: Micros, error: string): Caveat => ({
   id: 'fails-later',
   text: `What the test has left behind fails ${micros < 1_000_000 ? 'within a second' : `about ${Math.round(micros / 1_000_000)} s`} after its end: ${error}. Await it, or cancel it.`,
+});
+
+const leftInterval = (ms: number, line: string | undefined): Caveat => ({
+  id: `left-interval/${line ?? ms}`,
+  text: `An interval of ${ms} ms${line === undefined ? '' : `, started from ${line},`} still runs after the test, and would keep a real process alive. Clear it, or call its unref().`,
 });
 
 export class LateTurn {
@@ -94,6 +101,16 @@ export class LateTurn {
     };
     look();
     return keepRunning();
+  }
+
+  /** Call it after the turn, in which an interval may have cleared itself. */
+  nameIntervals(environment: Environment | undefined): void {
+    if (this.#kept === undefined || !this.hasBegun) return;
+    const { machine, process } = this.#kept;
+    for (const timer of pendingTimers(machine.ambient(process))) {
+      const { _repeat: ms, origin } = timer;
+      if (ms !== null && timer.hasRef()) this.#caveat(leftInterval(ms, origin && environment?.placeOf?.(origin)?.lines[0]));
+    }
   }
 
   /** Ends the process without a turn. */

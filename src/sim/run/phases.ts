@@ -2,7 +2,7 @@
  * The phases of one run: setup without faults, chaos with workload and faults, healing with convergence within a limit, and verification.
  * The last three are a round, of which a case may have several.
  */
-import type { Micros, NodeId, Platform } from '../../core/ports.js';
+import type { Micros, NodeId, Platform, Timer } from '../../core/ports.js';
 import { roundAt, withinRound } from '../../core/rounds.js';
 import type { Case, Caveat, Limits, Operation, Verdict } from '../../core/run.js';
 import type { PhaseControl, RunnableScenario, Stage } from '../../core/scenario.js';
@@ -21,6 +21,8 @@ export type Phase = 'setup' | 'chaos' | 'heal' | 'verify' | 'end';
 
 /** How often convergence is checked after healing. */
 const CONVERGENCE_TICK_MICROS: Micros = 100_000;
+/** A longer wait of generated calls needs no looks. */
+const UNWATCHED_MICROS_MIN: Micros = 6_000_000;
 /** The machine that sets up and reads back. Faults never target it. */
 const OBSERVER: NodeId = 'observer';
 
@@ -63,6 +65,8 @@ export class Phases<Parts> {
   /** Calls of `delayHealing` that have not ended, and whether healing waits for them. */
   #delays = 0;
   #isHealingDue = false;
+  /** The next look for convergence, while that is far away. */
+  #distantLook: { readonly timer: Timer; readonly look: () => void } | undefined;
 
   constructor(kernel: Kernel, scenario: RunnableScenario<Parts>, parts: RunParts<Parts>) {
     this.#kernel = kernel;
@@ -135,6 +139,7 @@ export class Phases<Parts> {
       if (this.#scenario.endsWithClients !== true || this.#busyClients.size > 0) return;
       if (this.#phase === 'chaos') this.heal();
       else this.#parts.plan.healAll();
+      this.#lookSoon();
     };
     this.#busyClients.add(node);
     this.#parts.asClient(node, this.#inRound('client'), (platform) => this.#scenario.client(platform, this.#parts.stage, operations), done);
@@ -168,6 +173,8 @@ export class Phases<Parts> {
     this.#enter('heal');
     this.#endFaults();
     const bound = this.#kernel.now() + this.#scenario.convergenceMicros;
+    const { calendar } = this.#parts;
+    const excusedBefore = calendar.excusedMicros;
     const quietUntil = this.#kernel.now() + (this.#parts.run.quietMicros ?? 0);
     const look = (): void => {
       if (this.#phase !== 'heal') return;
@@ -175,14 +182,23 @@ export class Phases<Parts> {
       const quietLeft = quietUntil - this.#kernel.now();
       if (pending.length === 0 && quietLeft > 0) this.#kernel.after(quietLeft, undefined, 'convergence', lookAgain);
       else if (pending.length === 0) this.#verify(bound);
-      else if (this.#kernel.now() >= bound && this.#isQuietForLong()) this.#endPending(pending);
+      else if (this.#kernel.now() >= bound + calendar.excusedMicros - excusedBefore && this.#isQuietForLong()) this.#endPending(pending);
+      else if (calendar.excusedMicrosLeft > UNWATCHED_MICROS_MIN)
+        this.#distantLook = { timer: this.#kernel.after(calendar.excusedMicrosLeft, undefined, 'convergence', lookAgain), look: lookAgain };
       else this.#kernel.after(CONVERGENCE_TICK_MICROS, undefined, 'convergence', lookAgain);
     };
     const lookAgain = (): void => {
       this.looks++;
+      this.#distantLook = undefined;
       look();
     };
     look();
+  }
+
+  #lookSoon(): void {
+    if (this.#distantLook === undefined) return;
+    this.#distantLook.timer.cancel();
+    this.#kernel.after(CONVERGENCE_TICK_MICROS, undefined, 'convergence', this.#distantLook.look);
   }
 
   #endFaults(): void {

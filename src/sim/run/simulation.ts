@@ -306,6 +306,9 @@ export class Simulation<Parts> {
         phases: phaseControl(this.#kernel, { chaos: () => this.#phases.chaos(), heal: () => this.#phases.heal() }),
       }),
       callbacks: () => this.#kernel.eventsRun - this.#phases.looks,
+      excuse: (micros) => this.#calendar.excuse(micros),
+      excusedMicros: () => this.#calendar.excusedMicros,
+      mayThrow: scenario.mayThrow,
       quietSinceMicros: () => this.#deployer.quietSinceMicros,
       ...(run.rollout && { rollout: this.#deployer }),
       clockSpreadMicros: () =>
@@ -385,6 +388,7 @@ export class Simulation<Parts> {
         refusal = this.#failures.refusal;
         const late = this.#hasPassed() ? await this.#late.take(() => this.#untilEnd()) : undefined;
         if (late?.kind === 'hung') ending = late;
+        else if (this.#hasPassed()) this.#late.nameIntervals(this.#scenario.environment);
       } finally {
         this.#kernel.presences.endRun();
         this.#guard.uninstall();

@@ -1,14 +1,15 @@
 /** The functions that the code under test calls. The plan says how long each call takes, and whether it fails. */
 import type { Callable } from '../../core/ambient.js';
+import { isLong } from '../../core/call-plan.js';
 import { checkOptions, type OptionNames, rejectInput } from '../../core/options.js';
 import type { CallbackOptions } from './calls.js';
 import { attempt, type Judge, type Outcome, withoutStack } from './judge.js';
-import type { Planner } from './planner.js';
-import type { Timing } from './timing.js';
+import { BEHAVIOURS_MAX, type Planner } from './planner.js';
+import type { Delayed, Timing } from './timing.js';
 
 type Options = CallbackOptions<unknown[], unknown>;
 
-const OPTIONS: OptionNames<Options> = { onCall: true, result: true, atMost: true, mayFail: true, style: true };
+const OPTIONS: OptionNames<Options> = { onCall: true, result: true, atMost: true, mayFail: true, style: true, reentrant: true };
 const STYLES: readonly unknown[] = ['promise', 'mixed', 'node'] satisfies Options['style'][];
 
 /** Of all callbacks with one name. */
@@ -21,17 +22,23 @@ function checkCallback(name: string, options: Options): void {
   const owner = `calls.callback('${name}')`;
   if (typeof options === 'function') rejectInput(`${owner} takes options, not a function; write { result: yourFunction }`);
   checkOptions(owner, options, OPTIONS);
-  const { atMost = 0, style = 'promise' } = options;
+  const { atMost = 0, style = 'promise', reentrant = false } = options;
+  if (typeof reentrant !== 'boolean') rejectInput(`${owner}: reentrant must be true or false, not ${JSON.stringify(reentrant)}`);
   if (typeof atMost !== 'number' || !(atMost >= 0)) rejectInput(`${owner}: atMost must be a number from 0, not ${String(atMost)}`);
   if (!STYLES.includes(style)) rejectInput(`${owner}: style must be 'promise', 'mixed' or 'node', not ${JSON.stringify(style)}`);
 }
 
 export class Callbacks {
+  /** How many calls the plan has made fail so far. */
+  failures = 0;
   readonly #planner: Planner;
   readonly #timing: Timing;
   readonly #judge: Judge;
   readonly #usage = new Map<string, Usage>();
+  /** The calls that are under way, and may outlast a timeout. */
+  #slow = 0;
   #isClosed = false;
+  #isOver = false;
 
   constructor(planner: Planner, timing: Timing, judge: Judge) {
     this.#planner = planner;
@@ -70,22 +77,29 @@ export class Callbacks {
     const enter = (receiver: unknown, args: unknown[]): unknown => {
       usage.calls++;
       this.#announce(name, args);
-      return this.#enter(name, () => body?.apply(receiver, args));
+      return this.#enter(name, true, () => body?.apply(receiver, args));
     };
     return function listener(...args) {
       return enter(this, args);
     };
   }
 
-  /** The promise of `close` has resolved. */
+  /** Whether a call is under way. A callback that is polled without end does not count. */
+  get isBusy(): boolean {
+    return [...this.#usage.values()].some(({ calls, running }) => running > 0 && calls <= BEHAVIOURS_MAX);
+  }
+
+  /** The promise of `close` has resolved. Correct code may have given up on a slow callback, and clean up when that ends. */
   close(): void {
+    if (this.#slow > 0) return;
     this.#isClosed = true;
     for (const [name, { running }] of this.#usage)
       this.#judge.check('calls/close', name, running > 0 && `close resolves while ${name} is still running`);
   }
 
-  /** Notes which callbacks the code under test has called. */
-  report(): void {
+  /** `calls.run` ends. Notes which callbacks the code under test has called, and lets their later calls succeed. */
+  end(): void {
+    this.#isOver = true;
     for (const [name, { calls }] of this.#usage) {
       const missing = `The callback '${name}' was called in no run, so it checked nothing. Add a method or an option that leads to it.`;
       this.#judge.asked({ id: `calls/callback/${name}`, ...(calls === 0 && { missing }) });
@@ -105,35 +119,48 @@ export class Callbacks {
   }
 
   /** Runs the test's own code, and then a step that waits for a callback. */
-  #enter(name: string, body: () => unknown): unknown {
+  #enter(name: string, isReentrant: boolean, body: () => unknown): unknown {
     let returned: unknown;
     attempt(
       () => (returned = body()),
       ({ isFailed, value }) => isFailed && this.#judge.broke(name, value),
     );
-    this.#timing.enter(name);
+    this.#timing.enter(name, isReentrant);
     return returned;
   }
 
   #begin(name: string, usage: Usage, options: Options, receiver: unknown, args: unknown[], ended: (outcome: Outcome) => void): void {
-    const { onCall, result, atMost, mayFail = true } = options;
+    const { onCall, result, atMost, mayFail = true, reentrant = false } = options;
     const judge = this.#judge;
-    const { takes, fails } = this.#planner.behaviour(name, usage.calls++, mayFail);
+    const { takes, fails } = this.#planner.behaviour(name, usage.calls++, mayFail && !this.#isOver);
     const running = ++usage.running;
+    const slow = Number(isLong(takes));
+    this.#slow += slow;
     this.#announce(name, args);
     if (this.#isClosed) judge.check('calls/close', name, `${name} is called after close has resolved`);
     if (atMost !== undefined)
       judge.check('calls/limit', name, running > atMost && `${running} calls of ${name} run at once, and the limit is ${atMost}`);
-    this.#enter(name, () => onCall?.apply(receiver, args));
-    const end = (outcome: Outcome): void => {
+    this.#enter(name, reentrant, () => onCall?.apply(receiver, args));
+    const end = (outcome: Outcome, { delay, aim }: Delayed): void => {
+      const { isFailed, value } = outcome;
       usage.running--;
-      judge.emit({ type: 'calls.callback-end', callback: name, takes, isFailed: outcome.isFailed }, () => judge.show(outcome.value));
-      if (outcome.isFailed) judge.failed(name, outcome.value);
+      this.#slow -= slow;
+      judge.emit({ type: 'calls.callback-end', callback: name, takes: delay, ...(aim && { aim }), isFailed }, () => judge.show(value));
+      if (isFailed) {
+        judge.failed(name, value);
+        judge.provoke();
+      }
       ended(outcome);
     };
-    this.#timing.after(takes, () => {
-      if (fails && mayFail) end({ isFailed: true, value: withoutStack(new Error(`a generated failure of ${name}`)) });
-      else attempt(() => result?.apply(receiver, args), end);
-    });
+    const finish = (waited: Delayed = { delay: 'now' }): void => {
+      this.failures += Number(fails && mayFail);
+      if (fails && mayFail) end({ isFailed: true, value: withoutStack(new Error(`a generated failure of ${name}`)) }, waited);
+      else
+        attempt(
+          () => result?.apply(receiver, args),
+          (outcome) => end(outcome, waited),
+        );
+    };
+    this.#timing.delay(takes, judge.leftovers.add<[Delayed]>(finish));
   }
 }

@@ -3,6 +3,7 @@ import { constantFrom, nat, string } from 'fast-check';
 import { describe, expect, expectTypeOf, test } from 'vitest';
 import { faults } from '../../../faults/index.js';
 import { callsText } from '../../../reports/calls.js';
+import { Unmet } from '../../../runner/runs/unmet.js';
 import { checkSeeds, type SeedFailure } from '../../../runner/testing/check-seeds.js';
 import { runHere } from '../../../runner/testing/run-here.js';
 import type { Caveat, Run } from '../../core/run.js';
@@ -124,6 +125,13 @@ describe('a test that checks nothing', () => {
     await expect(failureOf(program, 20)).rejects.toThrow(message);
   });
 
+  test('is not told to await calls.run if its runs end at a failure', async () => {
+    const unmet = new Unmet();
+    const scenario = scenarioOf((calls, sim) => calls.run({ get: () => sim.assert(false, 'a bug') }));
+    await checkSeeds(scenario, { seeds: 2 }, {}, { onRun: (run) => unmet.add(run) });
+    expect(unmet.shortfall({ scenarios: [scenario], shared: [], isTest: false }).caveats).toEqual([]);
+  });
+
   test('has a caveat for a callback that nothing calls', async () => {
     const caveats: Caveat[] = [];
     const scenario = scenarioOf(async (calls) => {
@@ -141,6 +149,8 @@ test.each<[Program, string]>([
   [(calls) => calls.run({ get: [[1, 2], () => 1] as never }), "argument 1 of 'get' must be an arbitrary"],
   [(calls) => calls.run({ acquire: () => 1 }, { mayHang: ['aquire' as never] }), "did you mean 'acquire'?"],
   [(calls) => calls.run({ get: () => 1 }, { within: 5 } as never), "did you mean 'withinMs'?"],
+  [(calls) => calls.run({ get: () => 1 }, { mayThrow: true } as never), 'mayThrow is an option of the test'],
+  [(calls) => calls.run({ get: () => 1 }, { longestWaitMs: -1 }), 'longestWaitMs must be a number from 0'],
   [(calls) => calls.run({ get: () => 1 }, { close: Promise.resolve() as never }), 'close must be a function'],
   [(calls) => calls.run({ get: () => 1 }).then(() => calls.run({ get: () => 1 })), 'calls.run was called twice'],
   [async (calls) => calls.options({ max: 2 as never }), "'max' needs a list of values"],
@@ -156,7 +166,7 @@ test('seeds reach every ingredient', async () => {
   const failure = await failureOf((calls) => {
     reached.add(`option ${calls.options({ mode: ['a', 'b'] }).mode}`);
     let isInside = false;
-    const mixed = calls.callback('mixed', { style: 'mixed' });
+    const mixed = calls.callback('mixed', { style: 'mixed', reentrant: true });
     const node = calls.callback<[], number>('node', { style: 'node', result: () => 7 });
     const held = calls.handles<number>(() => reached.add('given back'));
     return calls.run({

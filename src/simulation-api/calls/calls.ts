@@ -32,6 +32,8 @@ export interface CallbackOptions<Args extends unknown[], Result> {
   readonly mayFail?: boolean;
   /** `promise` (default): it always returns one. `mixed`: it may also return or throw at once. `node`: its last argument takes an error or the result. */
   readonly style?: 'promise' | 'mixed' | 'node';
+  /** True if it may call the API before it returns, as a listener may. The seed then makes some calls inside it. */
+  readonly reentrant?: boolean;
 }
 
 /** Options of `calls.run`. */
@@ -40,8 +42,13 @@ export interface CallsOptions<Name extends string = string> {
   readonly close?: () => unknown;
   /** Methods whose calls need not settle. `release` also stands for the handles that are given back at the end. */
   readonly mayHang?: readonly (Name | 'close' | 'release')[];
-  /** How long calls may take to settle after the last call and the last fault; 30,000 by default. */
+  /**
+   * How long calls may take to settle after the last call, fault and slow callback. By default 30,000, and then as long as the code under test
+   * has timers.
+   */
   readonly withinMs?: number;
+  /** Gaps and callbacks that take longer than 500 ms end within this time of the start, and so does each later wait for timers; 13 hours by default. */
+  readonly longestWaitMs?: number;
 }
 
 /** Generates calls on an API, for the test or the host that has called `sim.calls()`. All that it chooses is part of the case, and shrinks. */
@@ -52,7 +59,7 @@ export interface GeneratedCalls {
   ): { -readonly [Name in keyof Lists]: Lists[Name][number] };
   /**
    * An async function for the code under test to call, such as a task or a factory. The seed decides how long each call takes and whether it
-   * fails, and sometimes makes the next call of a method inside it. Callbacks with the same name count as one.
+   * fails. Callbacks with the same name count as one.
    */
   callback<Args extends unknown[], Result = void>(
     name: string,
@@ -81,8 +88,8 @@ export interface GeneratedCalls {
   readonly signal: CallArgument<AbortSignal>;
   /**
    * Makes up to 20 calls without awaiting them, gives back all handles, calls `close`, and resolves when all is quiet. Each seed uses the first
-   * method and some of the others. A call may throw or reject. The run fails if one never settles, or fails with an assertion, a TypeError, a
-   * RangeError or a ReferenceError. Throws UsageError for a wrong table.
+   * method and some of the others. A call may throw or reject. The run fails if one never settles, or fails with an error that points to a bug
+   * and that the simulation's `mayThrow` does not expect. Throws UsageError for a wrong table.
    */
   // Only `any` lets the compiler infer the lists of arguments beside a method that has none.
   run<Table extends Record<string, any>>(

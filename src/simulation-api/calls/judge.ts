@@ -4,27 +4,23 @@ import { PLAN_FITS } from '../../core/call-plan.js';
 import type { Environment } from '../../core/environment.js';
 import type { Asked } from '../../core/run.js';
 import type { Stage } from '../../core/scenario.js';
-import { UsageError } from '../../core/usage-error.js';
-import { type Checks, isAssertion } from '../running-checks.js';
+import { IF_EXPECTED, isAssertion, nameOf } from '../error-rule.js';
+import type { Leftovers } from '../leftovers.js';
+import type { Checks } from '../running-checks.js';
 
 const STATEMENTS = {
   'calls/settle': 'every call settles',
   'calls/limit': 'a callback stays within its limit',
   'calls/close': 'no callback runs after close',
-  'calls/error': 'no call fails with a programming error',
+  'calls/error': 'no call fails with an unexpected error',
   [PLAN_FITS]: 'the calls of the case fit the test',
 } as const;
 
 type CallCheck = keyof typeof STATEMENTS;
 
-/** By their names, since a test runner may give a test classes of its own. */
-const MISTAKES: readonly unknown[] = ['TypeError', 'RangeError', 'ReferenceError'];
-
-/** `fetch` reports a failure of the network as a TypeError with a cause. */
-function isMistake(error: unknown): error is Error {
-  const { name, cause } = Object(error) as Partial<Error>;
-  return error instanceof UsageError || (MISTAKES.includes(name) && cause === undefined);
-}
+/** An API rejects a wrong call with these. `fetch` reports a failure of the network as a TypeError with a cause. */
+const isWrongCall = (error: unknown): error is Error =>
+  (nameOf(error) === 'TypeError' || nameOf(error) === 'RangeError') && (error as Error).cause === undefined;
 
 /** How a call of a method or of a callback has ended. */
 export interface Outcome {
@@ -56,18 +52,21 @@ export const withoutStack = <E extends Error>(error: E): E => Object.assign(erro
 
 export class Judge {
   readonly stage: Stage<unknown>;
+  readonly leftovers: Leftovers;
   readonly #checks: Checks;
   readonly #environment: Environment | undefined;
+  #isProvoked = false;
 
-  constructor(stage: Stage<unknown>, checks: Checks, environment: Environment | undefined) {
+  constructor(stage: Stage<unknown>, checks: Checks, environment: Environment | undefined, leftovers: Leftovers) {
     this.stage = stage;
+    this.leftovers = leftovers;
     this.#checks = checks;
     this.#environment = environment;
   }
 
   /** @param shown is called only in a run that is recorded. */
   emit(event: CallEvent, shown?: () => string): void {
-    this.stage.calls.emit(event, shown);
+    if (!this.leftovers.isAbandoned) this.stage.calls.emit(event, shown);
   }
 
   show(value: unknown): string {
@@ -90,17 +89,27 @@ export class Judge {
     this.check(PLAN_FITS, 'unfit', `the case no longer fits: ${why}. Undo that change, or save a new case.`);
   }
 
+  /** A callback has failed or a signal has aborted, which can make correct code fail from now on. */
+  provoke(): void {
+    this.#isProvoked = true;
+  }
+
   /** A method or a callback has failed, which it may do with most errors. */
-  failed(name: string, error: unknown): void {
-    if (this.#isAssertion(error) || isMistake(error)) this.broke(name, error);
+  failed(name: string, error: unknown, isProvoked = false): void {
+    const { errors } = this.#checks;
+    const isWrong = this.#isAssertion(error) || errors.isMistake(error) || (isWrongCall(error) && !errors.expects(error));
+    const unexpected = isWrong ? error : errors.unexpectedIn(error, isProvoked || this.#isProvoked || this.stage.isDisturbed());
+    if (unexpected === undefined) return;
+    const words = unexpected === error ? this.show(error) : `${this.show(error)}, because of ${this.show(unexpected)}`;
+    this.broke(name, unexpected, errors.isMistake(unexpected) ? words : `${words}. ${IF_EXPECTED}`);
   }
 
   /** Code of the test that only makes checks has thrown. */
-  broke(name: string, error: unknown): void {
+  broke(name: string, error: unknown, words = `${this.show(error)}. If that error is expected, catch it.`): void {
     if (this.#isAssertion(error)) return this.#checks.thrown(error);
     // The messages of the engine differ between versions of Node, so they stay out of the trace.
-    const seen = `${name} fails with ${this.show(error)}. If that error is expected, catch it.`;
-    const finding = `${name} ${String((Object(error) as Partial<Error>).name)}`;
+    const seen = `${name} fails with ${words}`;
+    const finding = `${name} ${String(nameOf(error))}`;
     this.#checks.found(
       'calls/error',
       STATEMENTS['calls/error'],

@@ -5,9 +5,11 @@ import {
   type CallGap,
   type CallPlan,
   DELAYS_MS,
+  LONG_DELAYS_MS,
   type PlannedArgument,
   type PlannedCall,
   SHORT_DELAYS,
+  TIMER_SIDES,
 } from '../../core/call-plan.js';
 import type { Random } from '../../core/ports.js';
 import { FIRST_VALUE, VALUE_SEEDS } from '../values.js';
@@ -40,11 +42,18 @@ const FAILING_THIRDS: readonly number[] = [0, 0, 0, 1, 1, 3];
 const DURATIONS_MAX = 5;
 /** Later calls of a callback succeed, so that code which retries comes to an end. */
 const FAILING_CALLS_MAX = 8;
-const BEHAVIOURS_MAX = 50;
+export const BEHAVIOURS_MAX = 50;
 /** For the calls after those. It lets time pass, since the code under test may poll a callback in a loop. */
 const STEADY: CallbackBehaviour = { takes: 50, fails: false };
 const HANDLES_MAX = 4;
 const PLAIN_GAP_MS = 100;
+/** Where a seed takes long delays from. Most races need none, and time only moves them apart. */
+const PACES = ['none', 'none', 'timers', 'timers and clocks'] as const;
+/** In a seed with long delays, one in so many is long. The seed picks this for its gaps, and for each callback. */
+const LONG_ONE_IN: readonly number[] = [2, 4, 8];
+/** A seed has only a few, so that its gaps add up to the limits between them. */
+const LONG_DELAYS_PER_SEED = 2;
+const TIMERS_MAX = 4;
 
 const own = <T>(record: Readonly<Record<string, T>>, name: string): T | undefined =>
   Object.hasOwn(record, name) ? record[name] : undefined;
@@ -63,10 +72,33 @@ export const storedPlanner = (plan: CallPlan): Planner => ({
 
 const delayOf = (random: Random): CallDelay => (random.chance(1, 2) ? random.pick(SHORT_DELAYS) : random.pick(DELAYS_MS));
 
+/** Replaces some delays of one seed by long ones. */
+class Pace {
+  readonly #hasLong: boolean;
+  readonly #longMs: readonly number[];
+
+  constructor(random: Random) {
+    const pace = random.pick(PACES);
+    this.#hasLong = pace !== 'none';
+    this.#longMs = Array.from({ length: pace === 'timers and clocks' ? LONG_DELAYS_PER_SEED : 0 }, () => random.pick(LONG_DELAYS_MS));
+  }
+
+  /** For one series of delays. The result gives a long delay, or undefined. */
+  series(random: Random): () => CallDelay | undefined {
+    const oneIn = random.pick(LONG_ONE_IN);
+    return () => {
+      if (!this.#hasLong || !random.chance(1, oneIn)) return undefined;
+      if (this.#longMs.length > 0 && random.chance(3, 4)) return random.pick(this.#longMs);
+      return random.chance(1, 4) ? 'timeouts' : { timer: random.int(TIMERS_MAX), side: random.pick(TIMER_SIDES) };
+    };
+  }
+}
+
 /** How one callback behaves in one run. */
 interface Habit {
   readonly random: Random;
   readonly durations: readonly CallDelay[];
+  readonly longDuration: () => CallDelay | undefined;
   readonly failingThirds: number;
   readonly behaviours: CallbackBehaviour[];
 }
@@ -77,6 +109,8 @@ export class SeededPlanner implements Planner {
   readonly #ofCalls: Random;
   readonly #count: number;
   readonly #isBurst: boolean;
+  readonly #pace: Pace;
+  readonly #longGap: () => CallDelay | undefined;
   readonly #options = new Map<string, number>();
   readonly #calls: PlannedCall[] = [];
   readonly #habits = new Map<string, Habit>();
@@ -91,6 +125,8 @@ export class SeededPlanner implements Planner {
     this.#ofCalls = random.fork('calls');
     this.#count = isPlain ? CALLS_MAX : this.#ofCalls.between(1, this.#ofCalls.pick(CALLS_BOUNDS));
     this.#isBurst = this.#ofCalls.chance(1, BURST_ONE_IN);
+    this.#pace = new Pace(random.fork('pace'));
+    this.#longGap = this.#pace.series(random.fork('long gaps'));
   }
 
   option(name: string, values: number): number {
@@ -116,7 +152,7 @@ export class SeededPlanner implements Planner {
     if (nth >= BEHAVIOURS_MAX) return STEADY;
     const habit = this.#habits.get(callback) ?? this.#newHabit(callback);
     const fails = mayFail && nth < FAILING_CALLS_MAX && habit.random.chance(habit.failingThirds, 3);
-    const behaviour = { takes: habit.random.pick(habit.durations), fails };
+    const behaviour = { takes: habit.longDuration() ?? habit.random.pick(habit.durations), fails };
     habit.behaviours.push(behaviour);
     return behaviour;
   }
@@ -148,7 +184,7 @@ export class SeededPlanner implements Planner {
   }
 
   #anyGap(): CallGap {
-    return this.#ofCalls.chance(1, 3) && this.#canNest ? 'callback' : delayOf(this.#ofCalls);
+    return this.#longGap() ?? (this.#ofCalls.chance(1, 3) && this.#canNest ? 'listener' : delayOf(this.#ofCalls));
   }
 
   #argument(kind: PlannedArgument['kind']): PlannedArgument {
@@ -169,7 +205,10 @@ export class SeededPlanner implements Planner {
   #newHabit(callback: string): Habit {
     const random = this.#random.fork('callbacks').fork(callback);
     const durations = this.#isPlain ? [1] : Array.from({ length: random.between(1, DURATIONS_MAX) }, () => delayOf(random));
-    const habit = { random, durations, failingThirds: this.#isPlain ? 0 : random.pick(FAILING_THIRDS), behaviours: [] };
+    // A callback that is always quick lets the code reach the timers that it sets afterwards.
+    const ofLong = random.fork('long');
+    const longDuration = !this.#isPlain && ofLong.chance(1, 2) ? this.#pace.series(ofLong) : () => undefined;
+    const habit = { random, durations, longDuration, failingThirds: this.#isPlain ? 0 : random.pick(FAILING_THIRDS), behaviours: [] };
     this.#habits.set(callback, habit);
     return habit;
   }

@@ -1,5 +1,6 @@
 /** `sim.calls()`: assembles the parts for the test or the host that calls it. */
 import type { Ambient } from '../../core/ambient.js';
+import { CALLS_END } from '../../core/call-plan.js';
 import { rejectInput } from '../../core/options.js';
 import type { Random } from '../../core/ports.js';
 import { Callbacks } from './callbacks.js';
@@ -71,11 +72,11 @@ export class CallsOfRun {
     const planner = stored === undefined ? new SeededPlanner(this.#random.fork(caller), stage.calls.isFirstRun) : storedPlanner(stored);
     stage.calls.keep(caller, planner);
     // A host that a fault kills may leave its calls unfinished in some runs, but not in all.
-    const id = `calls/run/${process.node}`;
+    const id = CALLS_END + process.node;
     judge.asked({ id, missing: NOT_RUN, isRequired: true });
-    const timing = new Timing(process);
+    const timing = new Timing(process, stage);
     const callbacks = new Callbacks(planner, timing, judge);
-    const generator = new CallGenerator({ planner, timing, judge, counters: this.#counters, onClosed: () => callbacks.close() });
+    const generator = new CallGenerator({ planner, timing, judge, counters: this.#counters, callbacks });
     const optionNames = new Namesakes();
     return {
       options: ((lists) => optionsOf(lists, optionNames, planner, judge)) as GeneratedCalls['options'],
@@ -86,7 +87,7 @@ export class CallsOfRun {
       signal: { kind: 'signal' },
       async run(methods, options = {}) {
         await generator.run(tableOf(methods, options), options);
-        callbacks.report();
+        callbacks.end();
         judge.asked({ id });
       },
     };

@@ -15,7 +15,7 @@ export interface Method {
 
 export type Table = ReadonlyMap<string, Method>;
 
-const OPTIONS: OptionNames<CallsOptions> = { close: true, mayHang: true, withinMs: true };
+const OPTIONS: OptionNames<CallsOptions> = { close: true, mayHang: true, withinMs: true, longestWaitMs: true };
 const OWN_KINDS: readonly unknown[] = ['id', 'signal', 'handle'] satisfies CallArgument<unknown>['kind'][];
 
 /** A user's arbitraries may come from another copy of fast-check. */
@@ -41,8 +41,12 @@ function methodOf(name: string, entry: unknown): Method {
 export function tableOf(methods: object, options: CallsOptions): Table {
   const table = new Map(Object.entries(Object(methods) as object).map(([name, entry]) => [name, methodOf(name, entry)]));
   if (table.size === 0) rejectInput('calls.run needs at least one method, as in calls.run({ get: () => cache.get() })');
+  if ('mayThrow' in Object(options))
+    rejectInput('calls.run: mayThrow is an option of the test, as in simTest(name, { mayThrow: (error) => ... }, async (sim) => ...)');
   checkOptions('calls.run', options, OPTIONS);
-  const { close, mayHang = [], withinMs = 1 } = options;
+  const { close, mayHang = [], withinMs = 1, longestWaitMs = 0 } = options;
+  if (!(Number.isFinite(longestWaitMs) && longestWaitMs >= 0))
+    rejectInput(`calls.run: longestWaitMs must be a number from 0, not ${String(longestWaitMs)}`);
   if (close !== undefined && typeof close !== 'function') rejectInput('calls.run: close must be a function, as in () => pool.close()');
   if (!(Number.isFinite(withinMs) && withinMs > 0)) rejectInput(`calls.run: withinMs must be above 0, not ${String(withinMs)}`);
   if (!Array.isArray(mayHang)) rejectInput(`calls.run: mayHang must be a list of methods, not ${JSON.stringify(mayHang)}`);

@@ -2,8 +2,8 @@
  * An operation that throws has an unknown outcome, which every guarantee allows. So an error that nothing explains must fail the run itself, or a
  * system could pass by throwing whenever it would be wrong.
  */
+import type { ErrorRule } from '../error-rule.js';
 import { isOperationFailed, RequestError } from '../sim.js';
-import type { WorkloadOptions } from './workload-types.js';
 
 export const CALM_ERRORS = {
   check: 'no error without a fault',
@@ -15,30 +15,53 @@ export const CALM_ERRORS = {
 const isTimeout = (error: unknown): boolean =>
   error instanceof RequestError ? error.code === 'timeout' : (error as Partial<Error> | undefined)?.name === 'TimeoutError';
 
+/** A kind of operation at one node. */
+export interface Route {
+  readonly name: string;
+  readonly node: string;
+}
+
 export class CalmErrors {
   /** False until every node is ready. */
   isReady = false;
-  /** The kinds of operation that have succeeded, each with its node. Before that, the node may be starting, or be no leader. */
+  /** The routes that have succeeded. Before that, the node may be starting, or be no leader. */
   readonly #working = new Set<string>();
-  readonly #mayThrow: WorkloadOptions['mayThrow'];
+  readonly #doubted = new Map<string, Route>();
+  readonly #rule: ErrorRule;
   readonly #isDisturbed: () => boolean;
 
-  constructor(mayThrow: WorkloadOptions['mayThrow'], isDisturbed: () => boolean) {
-    this.#mayThrow = mayThrow;
+  constructor(rule: ErrorRule, isDisturbed: () => boolean) {
+    this.#rule = rule;
     this.#isDisturbed = isDisturbed;
   }
 
-  /** Call it when an operation begins. The result says whether an error of that operation fails the run. */
-  begin(name: string, node: string): (error: unknown) => boolean {
-    const mustWork = this.isReady && this.#working.has(`${name} ${node}`);
-    return (error) => mustWork && !isOperationFailed(error) && !isTimeout(error) && !this.#isDisturbed() && !this.#isAllowed(error);
+  /** The routes that have thrown without a fault, and have not worked since. */
+  get doubted(): readonly Route[] {
+    return [...this.#doubted.values()];
+  }
+
+  /**
+   * Call it when an operation begins. The result gives the error or the cause that fails the run, if any.
+   * @param mayFail whether correct systems reject this kind of operation.
+   */
+  begin(name: string, node: string, mayFail: boolean): (error: unknown) => { readonly error: unknown } | undefined {
+    const route = `${name} ${node}`;
+    const { isReady } = this;
+    const hasWorked = this.#working.has(route);
+    return (error) => {
+      const isCalm = isReady && !this.#isDisturbed();
+      const unexpected = this.#rule.unexpectedIn(error, !isCalm);
+      if (unexpected !== undefined) return { error: unexpected };
+      if (isOperationFailed(error)) this.#doubted.delete(route);
+      if (!isCalm || mayFail || isOperationFailed(error) || isTimeout(error) || this.#rule.expects(error)) return undefined;
+      if (hasWorked) return { error };
+      if (!this.#working.has(route)) this.#doubted.set(route, { name, node });
+      return undefined;
+    };
   }
 
   succeeded(name: string, node: string): void {
     this.#working.add(`${name} ${node}`);
-  }
-
-  #isAllowed(error: unknown): boolean {
-    return typeof this.#mayThrow === 'function' ? this.#mayThrow(error as Error) : this.#mayThrow === true;
+    this.#doubted.delete(`${name} ${node}`);
   }
 }

@@ -1,4 +1,4 @@
-/** Checks the types of the options that say which nodes do what, and which errors are expected. */
+/** Checks the types of the options that say which nodes do what. */
 import type { WorkloadOptions } from './workload-types.js';
 import { UsageError } from '../../core/usage-error.js';
 
@@ -12,7 +12,6 @@ const TYPES = {
   lateJoins: HOSTS,
   restarts: HOSTS,
   readOnlyNodes: { wanted: 'an array of names', fits: areNames },
-  mayThrow: { wanted: 'true, false or a function', fits: (value: unknown) => isBoolean(value) || typeof value === 'function' },
   everyNode: { wanted: 'true or false', fits: isBoolean },
 };
 

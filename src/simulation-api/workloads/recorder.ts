@@ -3,8 +3,8 @@ import type { Invocation } from '../../checkers/histories/history.js';
 import { describeEvent } from '../../core/event-descriptions.js';
 import { UsageError } from '../../core/usage-error.js';
 import { messageWithCause } from '../../core/values.js';
+import { isAssertion } from '../error-rule.js';
 import { isNamesake, type RecordedHistory } from '../history.js';
-import { isAssertion } from '../running-checks.js';
 import { type HostContext, isOperationFailed, type JsonValue, micros } from '../sim.js';
 import { shownBody } from '../simulation-events.js';
 import type { CalmErrors } from './calm-errors.js';
@@ -22,10 +22,10 @@ export interface RecorderOptions {
   readonly timeoutMs: number;
   readonly functions: Readonly<Record<string, string | null>>;
   readonly calmErrors: CalmErrors;
-  /** Operations whose errors never fail the run. */
+  /** Operations that correct systems reject. */
   readonly mayFail: readonly string[];
-  /** Fails the run for an error that nothing explains, and throws. */
-  readonly fail: (operation: string, node: string, error: unknown) => void;
+  /** Fails the run for an error that nothing explains, and throws. @param cause the error itself, or its part that counts */
+  readonly fail: (operation: string, node: string, error: unknown, cause: unknown) => void;
 }
 
 export class Recorder {
@@ -91,7 +91,7 @@ export class Recorder {
     }
     host.tracer.emit(call);
     const { calmErrors, mayFail, fail } = this.#options;
-    const isUnexplained = calmErrors.begin(name, node);
+    const unexplainedIn = calmErrors.begin(name, node, mayFail.includes(name));
     const timed = (): Promise<T> => this.#timed(host, node, work);
     try {
       const value = await (f === null || this.history === undefined ? timed() : this.history.operation(host.name, f, input, timed));
@@ -106,7 +106,8 @@ export class Recorder {
       this.lastProblem = `${text} at ${node}: ${short}`;
       this.hasMetNamesake ||= isNamesake(error);
       end(isOperationFailed(error) ? 'failed' : 'unknown', short, message);
-      if (!mayFail.includes(name) && isUnexplained(error)) fail(name, node, error);
+      const unexplained = unexplainedIn(error);
+      if (unexplained !== undefined) fail(name, node, error, unexplained.error);
       return undefined;
     }
   }

@@ -11,13 +11,14 @@ import type { Caveat, WrongValue } from '../../core/run.js';
 import { messageWithCause } from '../../core/values.js';
 import { startedMicrosOf } from '../../sim/hosts/hosts.js';
 import type { Evidence } from '../checks.js';
+import { isAssertion } from '../error-rule.js';
 import { NAMESAKE, RecordedHistory, weakViolation } from '../history.js';
 import { undecidedCheck } from '../running-checks.js';
 import type { HostContext } from '../sim.js';
 import type { Running, StartedHost } from '../simulation.js';
 import { Absences, isAbsence } from './absences.js';
 import { breachViolation } from './breach.js';
-import { CALM_ERRORS, CalmErrors } from './calm-errors.js';
+import { CALM_ERRORS, CalmErrors, type Route } from './calm-errors.js';
 import { choiceOf, NUMBERS, type PlannedOperation } from './generate.js';
 import type { Guarantee, Session } from './guarantee.js';
 import type { Operations } from './operations.js';
@@ -89,7 +90,7 @@ export class WorkloadRun<Name extends GuaranteeName> {
     this.#roles = roles;
     this.#settings = settings;
     this.#planned = running.stage.workload.operations as readonly PlannedOperation[];
-    this.#calmErrors = new CalmErrors(settings.mayThrow, () => running.stage.isDisturbed() || this.#hasAllowedCrash());
+    this.#calmErrors = new CalmErrors(running.checks.errors, () => running.stage.isDisturbed() || this.#hasAllowedCrash());
     this.#recorder = new Recorder({
       nodes: system.nodes,
       timeoutMs: settings.operationTimeoutMs,
@@ -133,6 +134,7 @@ export class WorkloadRun<Name extends GuaranteeName> {
       await this.#finalReads(host, false);
       await this.#moreOperations(host);
       if (this.#settings.everyNode !== false) await this.#updateAtEachNode(host);
+      if (this.#settings.everyNode !== false && this.#calmErrors.doubted.length > 0) await this.#retryDoubted(host);
       if (measureAgain !== undefined) await measureAgain(host);
       for (const worker of this.#roles.workers) await this.#workAlone(host, worker);
       await host.sleep(this.#settings.settleMs);
@@ -153,11 +155,14 @@ export class WorkloadRun<Name extends GuaranteeName> {
     return !failsOnCrash && [...this.#running.started.values()].some(hasRestarted);
   }
 
-  #failWithoutFault(operation: string, node: string, error: unknown): void {
+  #failWithoutFault(operation: string, node: string, error: unknown, cause: unknown): void {
+    if (isAssertion(cause)) throw cause;
     const { check, expected, remedy } = CALM_ERRORS;
     const seen = `${operation} at ${node} threw, although no fault had acted`;
     // The message may be one of the engine, which differs between versions of Node.
-    const shown = { seen: `${seen}: ${messageWithCause(error)}. ${remedy}`, finding: operation };
+    const message = messageWithCause(error);
+    const deeper = message.includes(messageWithCause(cause)) ? '' : `, because of ${String(cause)}`;
+    const shown = { seen: `${seen}: ${message}${deeper}. ${remedy}`, finding: operation };
     this.#running.checks.judge(check, { check, expected, seen, evidence: undefined }, shown);
   }
 
@@ -292,6 +297,22 @@ export class WorkloadRun<Name extends GuaranteeName> {
         else complaint ??= `no ${this.#guarantee.kinds[0]} succeeds at ${node}; ${this.#recorder.lastProblem}`;
       }
       return complaint;
+    });
+  }
+
+  /** An error is exempt until its operation has first succeeded at that node, so that must happen at some time. */
+  #retryDoubted(host: HostContext): Promise<void> {
+    const random = host.random.fork('every operation');
+    const kinds: readonly string[] = this.#guarantee.kinds;
+    const due = (): readonly Route[] =>
+      this.#calmErrors.doubted.filter(({ name, node }) => kinds.includes(name) && this.#nodesFor(name).includes(node));
+    return this.#until(host, 'every operation works at every node', async () => {
+      for (const { name, node } of due()) {
+        await this.#session.perform(choiceOf(random, name), this.#recorder.caller(host, 0, [node]));
+        if (due().some((one) => one.name === name && one.node === node))
+          return `${name} always throws at ${node}; ${this.#recorder.lastProblem}. ${CALM_ERRORS.remedy}`;
+      }
+      return undefined;
     });
   }
 

@@ -132,12 +132,7 @@ export interface WorkloadOptions<Name extends GuaranteeName = GuaranteeName> ext
   readonly settleMs?: number;
   /** Lets a host with the option `restart` die of an uncaught error. By default that fails the run. */
   readonly mayCrash?: boolean;
-  /**
-   * The errors that an operation may throw without any fault, as when its node is no longer the leader: all, or those for which the function
-   * returns true. Their outcome is unknown. By default, only `OperationFailed` and timeouts are allowed.
-   */
-  readonly mayThrow?: boolean | ((error: Error) => boolean);
-  /** After healing, an update must succeed at each node. Set it to false if only some node must take updates, such as a leader. */
+  /** After healing, an update must succeed at each node, and no operation may always throw there. Set it to false if only some node must take updates, such as a leader. */
   readonly everyNode?: boolean;
   /**
    * Measures rounds of operations before the faults and after healing. Within 30 s, they must again take at most twice as long, and succeed at

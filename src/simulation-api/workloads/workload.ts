@@ -52,7 +52,6 @@ const COMMON_OPTIONS = {
   withinMs: true,
   settleMs: true,
   mayCrash: true,
-  mayThrow: true,
   everyNode: true,
   asGoodAsBefore: true,
   readOnlyNodes: true,
