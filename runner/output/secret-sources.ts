@@ -3,13 +3,15 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { BroadcastChannel, isMainThread, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import { noteVariable, readPrivateValuesBy } from '../../src/core/secrets/references.js';
-import { addSecret, exchangeSecrets, noteSecrets, type Secret } from '../../src/core/secrets/known-secrets.js';
+import { addSecret, exchangeSecrets, type Secret } from '../../src/core/secrets/known-secrets.js';
+import { privateCredentialsIn } from '../../src/core/secrets/private-values.js';
 import { isEnvFile, variablesIn } from '../../src/node/env-files.js';
-import { notePrivateValues, privateValuesIn } from '../../src/node/ignored-files.js';
+import { noteIgnoredFiles, notePrivateValues, privateValuesIn } from '../../src/node/ignored-files.js';
 import { projectFolder } from '../../src/node/loader/project-folder.js';
 import { unguarded } from '../../src/sim/guard/gate.js';
 import { exact, findFilesBy } from '../../src/core/secrets/exact-text.js';
 import { WORKING_DIRECTORY } from '../../src/node/loader/places.js';
+import { isForeign } from '../files/foreign-files.js';
 
 const CHANNEL = 'kelpie-dst-secrets';
 const PATH_FLAGS = ['file', 'files', 'folder', 'folders', 'what', 'scenario', 'out', 'trace', 'html', 'races'];
@@ -40,9 +42,13 @@ function noteEnvFile(path: string): void {
   }
 }
 
+function noteLateVariable(name: string, value: string): void {
+  for (const secret of privateCredentialsIn(name, value)) addSecret(secret);
+}
+
 /** Called again after a user's modules have loaded, since they may set variables. A replay reads its case before that, and lacks those. */
 export function noteEnvironment(): void {
-  const note = hasNotedVariables ? noteSecrets : noteVariable;
+  const note = hasNotedVariables ? noteLateVariable : noteVariable;
   for (const [name, value = ''] of Object.entries(process.env)) note(name, value);
   if (hasNotedVariables) return;
   hasNotedVariables = true;
@@ -85,6 +91,7 @@ function* queuedIn(channel: BroadcastChannel): Iterable<Secret> {
 export function collectSecrets(): void {
   noteEnvironment();
   if (!isMainThread) return exchangeSecrets({ send: (secret) => unguarded(() => send(secret)) });
+  noteIgnoredFiles(isForeign);
   const channel = new BroadcastChannel(CHANNEL);
   channel.onmessage = (event) => {
     const { value, file } = (event as { readonly data: Secret }).data;

@@ -7,9 +7,11 @@ import type { Scenario } from '../../src/core/scenario.js';
 import { withoutSecrets } from '../../src/core/secrets/known-secrets.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { UsageError } from '../../src/core/usage-error.js';
+import { noteIgnoredFiles } from '../../src/node/ignored-files.js';
 import { isVariant } from '../../src/node/variants.js';
 import { SIMULATION_OPTIONS, withSettings } from '../../src/simulation-api/settings.js';
 import type { SimulationOptions } from '../../src/simulation-api/sim.js';
+import { isForeign } from '../files/foreign-files.js';
 import { noteEnvironment } from '../output/secret-sources.js';
 import { CaveatCounts } from '../runs/caveat-counts.js';
 import { tuneEngine } from '../runs/engine-flags.js';
@@ -61,6 +63,9 @@ function throwMasked(error: unknown): never {
   throw error;
 }
 
+/** The test file whose checks have run last. Its top level may have made or read private files. */
+let latestFile: string | undefined;
+
 /** Loaded only for a failure, or for a command of its page. */
 const testPage = () => import('./test-page.js');
 
@@ -94,7 +99,9 @@ export function checkOf(
   const isReplayable =
     isExported &&
     !isVariant(given) &&
-    [settings.timeoutMs, settings.crashesMax, settings.failsOnCrash, settings.invariants, settings.specs].every((one) => one === undefined);
+    [settings.timeoutMs, settings.crashesMax, settings.failsOnCrash, settings.mayThrow, settings.invariants, settings.specs].every(
+      (one) => one === undefined,
+    );
   const source = isReplayable ? (given.definedIn ?? given.declaredIn) : undefined;
 
   // The paths of the test's own specs start at its file, which is known only when it runs.
@@ -124,6 +131,8 @@ export function checkOf(
     const notice = seedNotice(process.env);
     if (notice !== undefined) console.warn(`${name}: ${notice}`);
     noteEnvironment();
+    if (file !== latestFile) noteIgnoredFiles(isForeign);
+    latestFile = file;
     tuneEngine(1);
     const { scenario: own, configInvariants } = await withConfig(await besideTest(file), file).catch(throwMasked);
     const loaded = isVariant(given) ? own : await withFreshModules(own, file);

@@ -1,10 +1,11 @@
-/** Files that Git ignores are private, so their long values must reach no report. */
-import { existsSync, readFileSync, statSync } from 'node:fs';
+/** Files that Git ignores are private, so their credentials and long values must reach no report. */
+import { type Dirent, existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, dirname, extname, join, relative, sep } from 'node:path';
 import ignore, { type Ignore } from 'ignore';
 import { addSecret } from '../core/secrets/known-secrets.js';
 import { longPartsOf, randomWordsIn } from '../core/secrets/long-values.js';
+import { privateCredentialsIn } from '../core/secrets/private-values.js';
 import { isEnvFile, variablesIn } from './env-files.js';
 import { projectFolder } from './loader/project-folder.js';
 
@@ -17,6 +18,16 @@ const NAME_OF_LINE = /^\s*(?:- |export )?(?:[\w.@/:-]+?\s*(?:=|:(?!\/\/))\s*)?/;
 const COMMENT = /^\s*(?:#|;|\/\/ ).*|\s#\s.*/;
 /** A file with more is a data set. */
 const VALUES_PER_FILE_MAX = 5_000;
+/** A name and its value in JSON, YAML, TOML, INI or code, and an element of XML. */
+const FIELD = /([\w.-]+)["']?[ \t]*[:=][ \t]*(?:(["'`])((?:(?!\2)[^\\\n]|\\.)*)\2|([^\s"'`{[][^\n]*))|<([\w.-]+)>([^<\n]+)</g;
+/** These bound the search for files that a test may have read. Settings are small, and lie near the top of their directory. */
+const SEARCHED_DIRECTORIES_MAX = 1_000;
+const SEARCHED_FILES_MAX = 300;
+const SEARCHED_BYTES_MAX = 100_000;
+const LEVELS_IN_IGNORED_MAX = 2;
+/** Packages, logs, data and the output of builds. */
+const NOT_SEARCHED =
+  /^(?:node_modules|\.git|\.kelpie-dst)$|\.races\b|\.(?:log|map|html|css|md|sql|csv|har|jsonl|ndjson|tsbuildinfo|d\.ts)$|(?:^|[.-])lock\b/;
 
 const posix = (from: string, path: string): string => relative(from, path).replaceAll(sep, '/');
 const textOf = (path: string): string => contentOf(path)?.toString() ?? '';
@@ -79,6 +90,26 @@ function settingsIn(path: string, text: string): readonly string[] | undefined {
   return lines.length === 1 ? lines : undefined;
 }
 
+function fieldsIn(path: string, text: string): readonly (readonly [name: string, value: string])[] {
+  if (isEnvFile(basename(path))) return variablesIn(Buffer.from(text));
+  const isCode = CODE.test(extname(path));
+  const fields: [string, string][] = [];
+  try {
+    JSON.parse(
+      text,
+      (name, value: unknown) => (typeof value === 'string' || typeof value === 'number') && fields.push([name, String(value)]),
+    );
+    return fields;
+  } catch {
+    // A secret of Docker or Kubernetes is a file with its name.
+    const whole = text.trim().includes('\n') ? [] : [[basename(path, extname(path)), text] as const];
+    const named = [...text.matchAll(FIELD)].map(([, name, , quoted, bare = '', element, inner]) => {
+      return [name ?? element ?? '', quoted ?? inner ?? (isCode ? '' : bare.replace(COMMENT, '').replace(/,\s*$/, ''))] as const;
+    });
+    return [...(isCode ? [] : whole), ...named];
+  }
+}
+
 /** Undefined for what no run can have read either. A pipe would block. */
 function contentOf(path: string): Buffer | undefined {
   try {
@@ -88,14 +119,71 @@ function contentOf(path: string): Buffer | undefined {
   }
 }
 
-/** Empty unless Git ignores the file. @param path an absolute one */
-export function privateValuesIn(path: string, content?: Buffer): readonly string[] {
-  if (NOT_PRIVATE.test(path.replaceAll(sep, '/')) || !isIgnored(path)) return [];
-  const bytes = content ?? contentOf(path);
+const isPrivate = (path: string): boolean => !NOT_PRIVATE.test(path.replaceAll(sep, '/')) && isIgnored(path);
+
+/** @param takes selects among the long values that neither look random nor have the name of a credential. */
+function valuesIn(path: string, bytes: Buffer | undefined, takes: (value: string) => boolean): readonly string[] {
   if (bytes === undefined || bytes.includes(0)) return [];
   const text = new TextDecoder().decode(bytes);
-  const random = (CODE.test(extname(path)) ? quotedIn(text) : [text]).flatMap(randomWordsIn);
-  return [...new Set([...(settingsIn(path, text) ?? []).flatMap(longPartsOf), ...random])].slice(0, VALUES_PER_FILE_MAX);
+  const isCode = CODE.test(extname(path));
+  const settings = settingsIn(path, text);
+  // Compiled code has the made-up passwords of its tracked sources.
+  const fields = isCode && isIgnored(dirname(path), '/') ? [] : fieldsIn(path, text);
+  const named = fields.flatMap(([name, value]) => privateCredentialsIn(name, value));
+  const random = (isCode ? quotedIn(text) : [text]).flatMap(randomWordsIn);
+  return [...new Set([...named, ...(settings ?? []).flatMap(longPartsOf).filter(takes), ...random])].slice(0, VALUES_PER_FILE_MAX);
+}
+
+/** Empty unless Git ignores the file. @param path an absolute one */
+export const privateValuesIn = (path: string, content?: Buffer): readonly string[] =>
+  isPrivate(path) ? valuesIn(path, content ?? contentOf(path), () => true) : [];
+
+function isSmall(path: string): boolean {
+  try {
+    return statSync(path).size <= SEARCHED_BYTES_MAX;
+  } catch {
+    return false;
+  }
+}
+
+function entriesOf(directory: string): readonly Dirent[] {
+  try {
+    return readdirSync(directory, { withFileTypes: true }).sort((a, b) => (a.name < b.name ? -1 : 1));
+  } catch {
+    return [];
+  }
+}
+
+/** The ignored files of a project, the nearest first, and those that lie directly in the directories above it in its repository. */
+function* ignoredFilesAround(project: string): Iterable<string> {
+  const above: string[] = [];
+  for (let at = project; !isRepository(at) && dirname(at) !== at; at = dirname(at)) above.push(dirname(at));
+  const outer = above.some(isRepository) ? above : [];
+  const queue = [project, ...outer].map((directory) => ({ directory, ignoredLevels: 0 }));
+  for (const { directory, ignoredLevels } of queue) {
+    for (const entry of entriesOf(directory).filter(({ name }) => !NOT_SEARCHED.test(name))) {
+      const path = join(directory, entry.name);
+      if (!entry.isDirectory()) {
+        if (!(ignoredLevels > 0 && CODE.test(extname(path))) && isPrivate(path)) yield path;
+      } else if (queue.length < SEARCHED_DIRECTORIES_MAX && ignoredLevels < LEVELS_IN_IGNORED_MAX) {
+        const levels = ignoredLevels > 0 || isIgnored(path, '/') ? ignoredLevels + 1 : 0;
+        if (levels > 0 || !outer.includes(directory)) queue.push({ directory: path, ignoredLevels: levels });
+      }
+    }
+  }
+}
+
+/**
+ * A test or its setup may have read any ignored file before the first run. It may as well be the output of a tool, whose sentences and names
+ * reports must show. So of its other long values, only those count that have no spaces, and lie outside of ignored directories.
+ * @param isForeign false for a file that kelpie-dst has written.
+ */
+export function noteIgnoredFiles(isForeign: (path: string) => boolean): void {
+  const project = projectFolder(process.cwd());
+  for (const path of Iterator.from(ignoredFilesAround(project)).filter(isSmall).take(SEARCHED_FILES_MAX).filter(isForeign)) {
+    const takes = (value: string): boolean => !/\s/.test(value) && !isIgnored(dirname(path), '/');
+    for (const value of valuesIn(path, contentOf(path), takes)) addSecret(value, posix(project, path));
+  }
 }
 
 const noted = new Set<string>();

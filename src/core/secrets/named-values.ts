@@ -6,13 +6,13 @@ const LONG = 16;
 /** These two match names in lower case, with `_` between words. */
 const SECRET_NAME =
   /passw(?:or)?d|passphrase|secret(?!ar)|credential|authorization|(?:api|access|private|signing|encryption)_?key|token(?!i)|_pwd$|(?:^|_)(?:pass|pw|pat|auth|jwt|salt|sig|signature|sid|session)$|sess(?:ion)?_?id/;
-const DESCRIBES_ONE =
+export const DESCRIBES_ONE =
   /_(?:file|path|dir|ur[il]|endpoint|host|name|header|prefix|type|ttl|issuer|audience|algorithm|table)$|(?:fencing|page|lock|lease|idempotency|cache|public|partition|routing)_?(?:token|key)/;
 /** Such as `postgres`, `changeme`, a timeout, or the path of a file. */
 const ORDINARY = /^(?:[A-Za-z][a-z]{0,10}|\d{1,11}|(?:\.{1,2}|~|\/[a-z]+)\/.*)$/;
-const USER_INFO = /:\/\/([^\s/:@]*)(?::([^\s/]*))?@/g;
+export const USER_INFO = /:\/\/([^\s/:@]*)(?::([^\s/]*))?@/g;
 /** In a query, a connection string or a command line. */
-const ASSIGNMENT = /(?:^|[?&;\s])([\w.-]+)=([^&;\s]+)/g;
+export const ASSIGNMENT = /(?:^|[?&;\s])([\w.-]+)=([^&;\s]+)/g;
 
 function decoded(text: string, decode: (text: string) => string): string {
   try {
@@ -22,10 +22,12 @@ function decoded(text: string, decode: (text: string) => string): string {
   }
 }
 
-const withDecoded = (text: string): readonly string[] => [text, decoded(text, decodeURIComponent)];
+export const withDecoded = (text: string): readonly string[] => [text, decoded(text, decodeURIComponent)];
+
+export const wordsOf = (name: string): string => name.replace(/(?<=[a-z])(?=[A-Z])|\W+/g, '_').toLowerCase();
 
 function isSecret(name: string, value: string): boolean {
-  const words = name.replace(/(?<=[a-z])(?=[A-Z])|\W+/g, '_').toLowerCase();
+  const words = wordsOf(name);
   if (DESCRIBES_ONE.test(words)) return false;
   if (SECRET_NAME.test(words)) return true;
   return /_keys?(?:_|$)/.test(words) ? value.length >= LONG || /[A-Z\d]/.test(value) : words === 'key' && value.length >= LONG;

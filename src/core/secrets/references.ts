@@ -9,7 +9,7 @@ import type { Case } from '../run.js';
 import { UsageError } from '../usage-error.js';
 import { mapStrings } from '../values.js';
 import { addSecret, MASK, secretsOfFiles } from './known-secrets.js';
-import { credentialsIn } from './named-values.js';
+import { privateCredentialsIn } from './private-values.js';
 
 const REFERENCE = /\*\*\*\{(\w+)(?:\.\d+)?\}/g;
 const FILE_REFERENCE = /\*\*\*\{([^\s{}#]+)#[\da-f]+\}/g;
@@ -23,7 +23,7 @@ const byDigest = (value: string, file = ''): string =>
 
 /** For a variable that a later command can read too. Of two values with one name, the reference stands for the first. */
 export function noteVariable(name: string, value: string): void {
-  for (const [nth, secret] of credentialsIn(name, value).entries()) {
+  for (const [nth, secret] of privateCredentialsIn(name, value).entries()) {
     addSecret(secret);
     const reference = `${MASK}{${name}${nth === 0 ? '' : `.${nth}`}}`;
     if (/^\w+$/.test(name) && !secretsByReference.has(reference)) secretsByReference.set(reference, secret);

@@ -8,7 +8,12 @@ const HEAD_LENGTH = 5;
 /** A beginning without an ellipsis is masked from this length, unless it consists of ordinary words. */
 const CUT_LENGTH_MIN = 9;
 const PART_LENGTH_MIN = 16;
+/** A shorter secret, or one of letters or digits alone, may be a part of other words and numbers. So it is masked only where it stands alone. */
+const WORD_LIKE = /^(?:.{1,7}|[A-Za-z][a-z]{0,10}|\d{1,11})$/s;
 const FILTER_SIZE = 1 << 16;
+/** An escape such as `\n` or `%3A` ends the word before, and a decimal point does not. */
+const WORD_START = String.raw`(?:(?<![a-zA-Z\d]|\d\.)|(?<=\\[nrt0]|\\u[\da-f]{4}|\\x[\da-f]{2}|%[\dA-F]{2}))`;
+const WORD_END = String.raw`(?![a-zA-Z\d]|(?<=\d)\.\d)`;
 /** It may be cut. An encrypted one has five parts, of which the second may be empty. */
 const JWT = /eyJ[\w-]+(?:\.{1,2}[\w-]+){1,4}/y;
 
@@ -88,7 +93,11 @@ export class SecretFinder {
   /** Rules out most positions without making a substring. */
   readonly #filter = new Uint8Array(FILTER_SIZE);
 
+  readonly #words = new Set<string>();
+  #anyWord: RegExp | undefined;
+
   add(secret: string): void {
+    if (WORD_LIKE.test(secret)) return this.#addWord(secret);
     for (const spelling of spellingsOf(secret)) {
       const head = spelling.slice(0, HEAD_LENGTH);
       this.#byHead.set(head, (this.#byHead.get(head) ?? new Set<string>()).add(spelling));
@@ -96,7 +105,20 @@ export class SecretFinder {
     }
   }
 
+  #addWord(secret: string): void {
+    const bytes = [...new TextEncoder().encode(secret)];
+    const quoted = [secret, ...inQuotes(secret)].flatMap((text) => [text, inJson(text)]);
+    for (const spelling of [...quoted, ...inUrls(secret), ...inHtml(secret), ...inBase64(bytes).slice(0, 2)]) this.#words.add(spelling);
+    const longestFirst = [...this.#words].sort((a, b) => b.length - a.length).map((word) => word.replace(/[^\w\s]/g, '\\$&'));
+    this.#anyWord = new RegExp(String.raw`${WORD_START}(?:${longestFirst.join('|')})${WORD_END}`, 'g');
+  }
+
   replace(text: string, mask: Mask): string {
+    const rest = this.#replaceLong(text, mask);
+    return this.#anyWord === undefined ? rest : rest.replace(this.#anyWord, (found, at: number) => mask(found, rest, at));
+  }
+
+  #replaceLong(text: string, mask: Mask): string {
     if (this.#byHead.size === 0) return text;
     let result = '';
     let copied = 0;

@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { noteVariable, withoutReferences, withReferences } from './references.js';
 import { credentialsIn } from './named-values.js';
+import { privateCredentialsIn } from './private-values.js';
 import { SecretFinder } from './secret-finder.js';
 
 const KEY = 'madeUpKeyForThisTest';
@@ -83,3 +84,23 @@ test.each([
   [`${HEADER}..aXY.Y2lwaGVy.dGFn.`, '***.'],
   [`/files/${KNOWN_JWT}.json`, '/files/***.json'],
 ])('a JWT that begins like a known one is masked whole: %s', (text, expected) => expect(maskedBy(KNOWN_JWT, text)).toBe(expected));
+
+test.each([
+  ['DB_PASSWORD', 'abc123', ['abc123']],
+  ['DATABASE_URL', 'postgres://app:sunshine@db/shop', ['sunshine']],
+  ['RPC_URL', 'https://rpc.example/v3/9aa3d95b3bc440fa88ea12eaa4456161', ['9aa3d95b3bc440fa88ea12eaa4456161']],
+  ['POSTGRES_PASSWORD', 'postgres', []],
+  ['PWD', '/home', []],
+  ['USE_TOKEN', 'true', []],
+  ['CALLBACK', 'https://shop.example/oauth2callback/getUserProfile/2024-01-15', []],
+  ['COMMIT_URL', 'https://git.example/shop/commit/9aa3d95b3bc440fa88ea12eaa4456161', []],
+])('the real variable %s=%s has the credentials %j', (name, value, expected) =>
+  expect(privateCredentialsIn(name, value)).toEqual(expected),
+);
+
+test('a short secret is masked only where it stands alone', () => {
+  const finder = new SecretFinder();
+  for (const secret of ['4711', 'p@ss']) finder.add(secret);
+  const text = String.raw`4711, 0.4711 s, 47110, "a\n4711", user:p%40ss@db, p@ssive`;
+  expect(finder.replace(text, () => '***')).toBe(String.raw`***, 0.4711 s, 47110, "a\n***", user:***@db, p@ssive`);
+});
