@@ -11,9 +11,7 @@ const SECRETS = { signingSecret: 'q7Xm2'.repeat(5), password: 'hunter2', url: 'h
 const project = new UserProject({
   'caught.test.js': fixture('caught.js'),
   'after-failure.test.js': fixture('after-failure.js'),
-  'service.js': `import assert from 'node:assert';
-    const check = (amount) => assert(amount > 0);
-    export const isValid = (amount) => Promise.resolve(amount).then(check).then(() => true, () => false);`,
+  'service.js': fixture('service.js'),
   '.gitignore': 'private/',
   'private/local.json': JSON.stringify(SECRETS),
   'secret.test.js': `import { simTest } from 'kelpie-dst/vitest';
