@@ -25,6 +25,8 @@ const SEARCHED_DIRECTORIES_MAX = 1_000;
 const SEARCHED_FILES_MAX = 300;
 const SEARCHED_BYTES_MAX = 100_000;
 const LEVELS_IN_IGNORED_MAX = 2;
+/** A test imports other modules, and an import is seen. To match the patterns for every source would slow each command down. */
+const SETTINGS_MODULE = /conf|secret|credential|setting|local|env|key|private/i;
 /** Packages, logs, data and the output of builds. */
 const NOT_SEARCHED =
   /^(?:node_modules|\.git|\.kelpie-dst)$|\.races\b|\.(?:log|map|html|css|md|sql|csv|har|jsonl|ndjson|tsbuildinfo|d\.ts)$|(?:^|[.-])lock\b/;
@@ -47,20 +49,29 @@ function rulesIn(directory: string): readonly Rules[] {
   const isTop = isRepository(directory) || dirname(directory) === directory;
   const ofUser = join(process.env['XDG_CONFIG_HOME'] ?? join(homedir(), '.config'), 'git', 'ignore');
   const lists = [...(isRepository(directory) ? [ofUser, join(directory, '.git', 'info', 'exclude')] : []), join(directory, '.gitignore')];
-  const patterns = ignore({ allowRelativePaths: true }).add(lists.map(textOf).join('\n'));
+  const text = lists.filter(existsSync).map(textOf).join('\n');
+  const patterns = ignore({ allowRelativePaths: true }).add(text);
   // A project in an ignored directory, such as `tmp/`, is not private as a whole.
-  const project = posix(directory, projectFolder(process.cwd()));
+  const project = text === '' ? '' : posix(directory, projectFolder(process.cwd()));
   const hidesProject = project !== '' && !project.startsWith('..') && patterns.ignores(`${project}/`);
-  const rules = hidesProject ? [] : [{ directory, patterns }, ...(isTop ? [] : rulesIn(dirname(directory)))];
+  const rules = hidesProject ? [] : [...(text === '' ? [] : [{ directory, patterns }]), ...(isTop ? [] : rulesIn(dirname(directory)))];
   rulesByDirectory.set(directory, rules);
   return rules;
 }
 
-/** @param suffix `/` for a directory */
-function isIgnored(path: string, suffix = ''): boolean {
-  const verdicts = rulesIn(dirname(path)).map(({ directory, patterns }) => patterns.test(posix(directory, path) + suffix));
-  return verdicts.find(({ ignored, unignored }) => ignored || unignored)?.ignored === true;
+/** The result takes the name of an entry, with `/` after that of a directory. */
+function ignoredIn(parent: string): (name: string) => boolean {
+  const rules = rulesIn(parent).map(({ directory, patterns }) => ({
+    patterns,
+    prefix: directory === parent ? '' : `${posix(directory, parent)}/`,
+  }));
+  return (name) =>
+    rules.map(({ patterns, prefix }) => patterns.test(prefix + name)).find(({ ignored, unignored }) => ignored || unignored)?.ignored ===
+    true;
 }
+
+/** @param suffix `/` for a directory */
+const isIgnored = (path: string, suffix = ''): boolean => ignoredIn(dirname(path))(basename(path) + suffix);
 
 const quotedIn = (text: string): readonly string[] => [...text.matchAll(QUOTED)].map(([, , inner = '']) => inner);
 
@@ -161,13 +172,16 @@ function* ignoredFilesAround(project: string): Iterable<string> {
   const outer = above.some(isRepository) ? above : [];
   const queue = [project, ...outer].map((directory) => ({ directory, ignoredLevels: 0 }));
   for (const { directory, ignoredLevels } of queue) {
-    for (const entry of entriesOf(directory).filter(({ name }) => !NOT_SEARCHED.test(name))) {
-      const path = join(directory, entry.name);
+    const ignores = ignoredLevels > 0 ? () => true : ignoredIn(directory);
+    for (const entry of entriesOf(directory)) {
+      const { name } = entry;
+      if (NOT_SEARCHED.test(name)) continue;
       if (!entry.isDirectory()) {
-        if (!(ignoredLevels > 0 && CODE.test(extname(path))) && isPrivate(path)) yield path;
+        if ((!CODE.test(extname(name)) || (ignoredLevels === 0 && SETTINGS_MODULE.test(name))) && ignores(name))
+          yield join(directory, name);
       } else if (queue.length < SEARCHED_DIRECTORIES_MAX && ignoredLevels < LEVELS_IN_IGNORED_MAX) {
-        const levels = ignoredLevels > 0 || isIgnored(path, '/') ? ignoredLevels + 1 : 0;
-        if (levels > 0 || !outer.includes(directory)) queue.push({ directory: path, ignoredLevels: levels });
+        const levels = ignores(`${name}/`) ? ignoredLevels + 1 : 0;
+        if (levels > 0 || !outer.includes(directory)) queue.push({ directory: join(directory, name), ignoredLevels: levels });
       }
     }
   }
