@@ -1,11 +1,10 @@
 /** What an explanation says about faults and time, in one sentence each. */
 import { ABSENCES } from '../src/core/absence-kinds.js';
 import type { TraceEvent } from '../src/core/trace.js';
-import type { Explanation, LikelihoodPoint, NeededFaults } from './explanation.js';
+import type { Explanation, FaultTrial, LikelihoodPoint, NeededFaults } from './explanation.js';
 import { plainWords } from './plain-events.js';
-import { clockTime } from './text.js';
+import { clockTime, counted, printable } from './text.js';
 
-/** Of faults that may only shift the timing. */
 const NAMED_MAX = 3;
 
 const listed = (names: readonly string[]): string =>
@@ -16,22 +15,29 @@ const someOf = (names: readonly string[]): string =>
 
 /** Which faults the failure needs. Undefined when that was not tried. */
 export function faultsSentence(explanation: Explanation): string | undefined {
-  const { faultEffects, failsWithoutFaults, neededFaults, neededAbsences, areAbsencesConfirmed } = explanation;
-  if (neededAbsences !== undefined) {
-    const absences = listed(neededAbsences.map((kind) => ABSENCES[kind].words));
-    return `it ${areAbsencesConfirmed === true ? '' : 'depends on timing, or '}needs ${absences}, but no injected fault`;
-  }
-  if (neededFaults !== undefined && neededFaults.names.length > 0) return neededSentence(neededFaults);
+  const { faultEffects, failsWithoutFaults, neededFaults, neededAbsences } = explanation;
+  if (neededAbsences !== undefined)
+    return `it needs ${listed(neededAbsences.map((kind) => ABSENCES[kind].words))}, but no injected fault`;
+  if (neededFaults !== undefined && neededFaults.labels.length > 0) return neededSentence(neededFaults);
   if (faultEffects?.length === 0) return 'no fault had an effect before it';
-  return neededFaults !== undefined || failsWithoutFaults === true ? 'it needs no fault' : undefined;
+  if (failsWithoutFaults === true) return 'it needs no fault';
+  if (failsWithoutFaults === undefined || neededFaults === undefined) return undefined;
+  const faults = `it does not happen without its ${counted(neededFaults.others, 'fault')}`;
+  return neededFaults.isSmallest ? `${faults}, but the same check fails without any single one of them` : faults;
 }
 
-function neededSentence({ labels, names, others, confirmed, confirmedNames }: NeededFaults): string {
-  const rest = others === 0 ? '' : `, but not the other ${others === 1 ? 'one' : others}`;
-  if (confirmed.length === labels.length) return `it needs ${listed(names)}${rest}`;
-  const timing = `depends on timing: this run fails with ${someOf(names)}, but other schedules have not shown`;
-  if (confirmed.length > 0) return `it needs ${listed(confirmedNames)}. The rest ${timing} a need for more`;
-  return `it ${timing} a need for ${labels.length === 1 ? 'it' : 'them'}`;
+function neededSentence({ names, others, areEnough, trials }: NeededFaults): string {
+  const namesOf = (some: readonly FaultTrial[]): readonly string[] => [...new Set(some.map(({ name }) => name))];
+  const incidental = namesOf(trials.filter(({ isIncidental }) => isIncidental));
+  const replaced = trials.flatMap(({ name, failure }) =>
+    failure === undefined ? [] : `Without ${name}, another failure appears: ${printable(failure)}`,
+  );
+  const timing = incidental.length === 1 ? 'it may only shift' : 'each may only shift';
+  return [
+    `it needs ${someOf(names)}${areEnough ? `, but not the other ${others === 1 ? 'one' : others}` : ''}`,
+    ...[...new Set(replaced)].slice(0, NAMED_MAX),
+    ...(incidental.length === 0 ? [] : [`Another schedule fails without ${someOf(incidental)}, so ${timing} the timing`]),
+  ].join('. ');
 }
 
 const keptUpTo = ({ atMicros }: LikelihoodPoint): string => `up to ${clockTime(atMicros)} s`;

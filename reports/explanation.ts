@@ -44,7 +44,7 @@ export interface Explanation {
   readonly likelihood?: Likelihood;
   /** Absent if the run has no trace. `events` has those of its lines. */
   readonly story?: Story;
-  /** A set of faults with which it still fails; absent when none was looked for. */
+  /** Absent if no fault has fired, or none was tried. */
   readonly neededFaults?: NeededFaults;
   /** What was left undone because the budget of reruns ran out, or the user interrupted them. */
   readonly outOfBudget?: string;
@@ -60,15 +60,34 @@ export interface FaultImpact {
   readonly invariant: string | null;
 }
 
+/** The run without one part. If it `fails alike`, the same check fails at the same place, with other values in its message. */
+export type TrialResult = 'passes' | 'fails differently' | 'fails alike' | 'fails the same';
+
+/** This very run with one fault switched off. */
+export interface FaultTrial {
+  readonly label: string;
+  /** Such as `crash/kill on bank`. */
+  readonly name: string;
+  readonly result: TrialResult;
+  /** What fails instead, if it `fails differently`. */
+  readonly failure?: string;
+  /** This run needs the fault, but another schedule has the failure without it. */
+  readonly isIncidental?: true;
+}
+
 export interface NeededFaults {
+  /** Without any one of these, this run has lost its failure. */
   readonly labels: readonly string[];
   /** Such as `crash/kill on bank`. */
   readonly names: readonly string[];
-  /** How many other faults began before the failure. */
+  /** How many other faults fired before the failure. */
   readonly others: number;
-  /** Whether this run was seen to lose its failure without each of them. */
+  /** Whether nothing is left to try for those others. */
   readonly isSmallest: boolean;
-  /** The labels of those that other schedules need too. The others may only shift the timing. */
+  /** Whether there are others, and the run `fails the same` without all of them. */
+  readonly areEnough: boolean;
+  readonly trials: readonly FaultTrial[];
+  /** Those of `labels` that other schedules need too. */
   readonly confirmed: readonly string[];
   /** Their names. */
   readonly confirmedNames: readonly string[];

@@ -1,6 +1,14 @@
 /** Reports a run as one JSON document. Scripts read its fields, so new ones may be added, but none may change. */
 import { jsonDocument } from './json-document.js';
-import type { RunReporter } from './reporter.js';
+import type { Run } from '../src/core/run.js';
+import type { RunReporter, SmallerReport } from './reporter.js';
+
+const violationsOf = ({ violations }: Run): readonly object[] => violations.map((violation) => ({ ...violation, seenInIds: undefined }));
+
+function smallerJson({ run, explanation, from, to, saved, reproduce }: SmallerReport): object {
+  const { verdict, reason, traceHash } = run;
+  return { verdict, reason, violations: violationsOf(run), traceHash, explained: explanation, from, to, saved, reproduce, case: run.case };
+}
 
 export const json: RunReporter = {
   id: 'json',
@@ -18,6 +26,7 @@ export const json: RunReporter = {
     explanation,
     overview,
     tlc,
+    smaller,
   }) {
     const { profile, bug } = run.case;
     return jsonDocument({
@@ -38,9 +47,10 @@ export const json: RunReporter = {
       ...(determinismCheck === undefined ? {} : { determinismCheck }),
       ...(faultEffects === undefined ? {} : { faultEffects }),
       ...(explanation === undefined ? {} : { explained: explanation }),
+      ...(smaller && { smaller: smallerJson(smaller) }),
       ...(run.caveats === undefined ? {} : { caveats: run.caveats }),
       ...(run.versions === undefined ? {} : { versions: run.versions }),
-      violations: run.violations.map((violation) => ({ ...violation, seenInIds: undefined })),
+      violations: violationsOf(run),
       ...(specState === undefined ? {} : { specState }),
       pending: run.pending,
       ...(run.waiting === undefined ? {} : { waiting: run.waiting }),

@@ -36,9 +36,23 @@ export interface RunReportInput {
   readonly explanation?: Explanation;
   /** A story that is printed already. The report then begins with `upToStory`, and goes on with what the reruns have added. */
   readonly earlyStory?: Story | undefined;
+  /** The run that the story and the faults describe, in place of `run`. */
+  readonly smaller?: SmallerReport | undefined;
   /** What changes without each fault that fired; absent when that was not tried. */
   readonly faultEffects?: readonly FaultImpact[];
 }
+
+/** A run with fewer parts that fails like the seed's. */
+export interface SmallerReport extends Pick<RunReportInput, 'run' | 'trace' | 'reproduce' | 'specState'> {
+  readonly explanation: Explanation;
+  /** Its case file. */
+  readonly saved: string;
+  readonly from: CaseParts;
+  readonly to: CaseParts;
+}
+
+/** How many of them a case has. */
+export type CaseParts = Readonly<Record<'operations' | 'faults' | 'nodes' | 'clients', number>>;
 
 /** The state of a spec when one of its invariants is violated. */
 export interface SpecState {

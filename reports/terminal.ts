@@ -18,7 +18,9 @@ import type { CheckedInvariant } from './overview/overview.js';
 import { having } from './overview/sentences.js';
 import { overviewLines } from './overview/overview-text.js';
 import { addedLog, plainFailure, storyLog } from './plain-log.js';
-import type { RunReporter, RunReportInput, SpecState } from './reporter.js';
+import type { RunReporter, RunReportInput, SmallerReport, SpecState } from './reporter.js';
+import { flagWords, shellCommand } from './shell-command.js';
+import { keptParts } from './smaller-text.js';
 import {
   clockTime,
   counted,
@@ -146,11 +148,11 @@ function passLines(input: RunReportInput, paint: ChalkInstance, verbose: boolean
 }
 
 function failureLines(input: RunReportInput, paint: ChalkInstance, verbose: boolean): string[] {
-  const { run, trace, specState, explanation = explain(run, trace) } = input;
+  const { run, trace, specState, explanation = explain(run, trace) } = input.smaller ?? input;
   return [
     ...summaryLines({ ...input, explanation }, paint, verbose),
     ...(verbose
-      ? [...statistics(input, paint), ...detailLines(run, trace, explanation, specState)]
+      ? [...statistics(input, paint), ...(input.smaller ? ['', 'Details of the smaller run:'] : []), ...detailLines(run, trace, explanation, specState)]
       : [...checkedLines(input, labels(paint)), '  --verbose also prints the case, the statistics and more events']),
     ...closingLines(input, paint, verbose),
   ];
@@ -196,7 +198,8 @@ function knownLines(run: Run, trace: readonly TraceEvent[], story: Story | undef
 
 /** First the failure in one sentence, then the few events that explain it. */
 function summaryLines(input: RunReportInput & { readonly explanation: Explanation }, paint: ChalkInstance, verbose: boolean): string[] {
-  const { run, trace, explanation, earlyStory } = input;
+  const { explanation, earlyStory, smaller } = input;
+  const { run, trace } = smaller ?? input;
   const label = labels(paint);
   const faults = faultsSentence(explanation);
   const turning = turningSentence(explanation, trace);
@@ -207,14 +210,28 @@ function summaryLines(input: RunReportInput & { readonly explanation: Explanatio
   ];
   const known = knownLines(run, trace, earlyStory ?? explanation.story, paint, verbose);
   return [
-    ...headLines(run, paint, verbose),
+    ...headLines(input.run, paint, verbose),
+    ...(smaller === undefined ? [] : smallerLines(smaller, input.run, paint, verbose)),
     ...(earlyStory === undefined
       ? [...findings, ...known]
       : [...known, ...(findings.length === 0 ? [] : ['', ...findings]), ...addedLog(explanation.story, earlyStory, trace, verbose)]),
     ...(explanation.outOfBudget === undefined ? [] : ['', explanation.outOfBudget]),
     '',
-    `${verdictLine(run, paint)}, ${clockTime(run.simMicros)} s simulated`,
-    ...caveatLines(run, label),
+    `${verdictLine(input.run, paint)}, ${clockTime(input.run.simMicros)} s simulated${smaller === undefined ? '' : " in the seed's run"}`,
+    ...caveatLines(input.run, label),
+  ];
+}
+
+/** With what its failure says, where that differs from the seed's. */
+function smallerLines({ run, from, to }: SmallerReport, ofSeed: Run, paint: ChalkInstance, verbose: boolean): string[] {
+  const failureOf = (one: Run): string[] => [...plainFailure(one), ...reasonLines(one, verbose)];
+  const [summary = '', ...details] = failureOf(run);
+  const [printedSummary, ...printedDetails] = failureOf(ofSeed);
+  return [
+    '',
+    paint.bold(`The faults and events below are those of a smaller run that fails in the same way, with ${keptParts(from, to)}.`),
+    ...(summary === printedSummary ? [] : [`  ${summary}`]),
+    ...(details.join('\n') === printedDetails.join('\n') ? [] : details),
   ];
 }
 
@@ -274,7 +291,9 @@ function statistics(input: RunReportInput, paint: ChalkInstance): string[] {
 }
 
 /** How to go on: the file with all events, a smaller case, and this one again. */
-function endLines({ run, traceFile, shrink, reproduce, explanation, tlc }: RunReportInput, verbose: boolean): string[] {
+function endLines(input: RunReportInput, verbose: boolean): string[] {
+  const { run, traceFile, shrink, reproduce, smaller, tlc } = input;
+  const { explanation } = smaller ?? input;
   // A debugger cannot be used with --tlc, and the world has no code to pause in.
   const lines = tlc === undefined ? (explanation?.story?.lines ?? []).filter(({ host }) => host !== '') : [];
   const stop =
@@ -283,22 +302,30 @@ function endLines({ run, traceFile, shrink, reproduce, explanation, tlc }: RunRe
     lines.findLast(({ mark }) => mark === 'fault') ??
     lines.at(-1);
   return [
-    ...(traceFile === undefined ? [] : ['', `All events are in ${traceFile}`]),
-    ...(shrink === undefined || run.verdict === 'pass' ? [] : ['', 'Find a smaller case that fails in the same way:', `  ${shrink}`]),
+    ...(traceFile === undefined ? [] : ['', `All events ${smaller === undefined ? '' : "of the seed's run "}are in ${traceFile}`]),
+    ...(shrink === undefined || run.verdict === 'pass' ? [] : ['', `Find ${smaller === undefined ? 'a smaller' : 'the smallest'} case that fails in the same way:`, `  ${shrink}`]),
     ...(stop === undefined
       ? []
       : [
           '',
           `To pause a debugger there, add --debug --at ${Math.round(stop.index)} to the next command.${verbose ? '' : ' --verbose numbers the other events.'}`,
         ]),
+    ...(smaller === undefined ? [] : smallerCommandLines(smaller)),
     '',
     'Run it again:',
     `  ${reproduce}`,
   ];
 }
 
-function faultEffectLines({ faultEffects }: RunReportInput): string[] {
-  return faultEffects === undefined ? [] : ['', 'The same run without each fault that fired:', ...impactLines(faultEffects)];
+function smallerCommandLines({ reproduce, explanation }: SmallerReport): string[] {
+  const [needed] = explanation.neededFaults?.labels ?? [];
+  const without = needed === undefined ? '' : `; ${shellCommand(flagWords('without-fault', needed))} switches off a fault that it needs`;
+  return ['', `Run the smaller one${without}:`, `  ${reproduce}`];
+}
+
+function faultEffectLines({ faultEffects, smaller }: RunReportInput): string[] {
+  const heading = `The ${smaller === undefined ? 'same' : "seed's"} run without each fault that fired:`;
+  return faultEffects === undefined ? [] : ['', heading, ...impactLines(faultEffects)];
 }
 
 function impactLines(faultEffects: readonly FaultImpact[]): string[] {

@@ -1,7 +1,7 @@
 /** Puts a failure into the facts and sentences that its page shows. */
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import { roundAt, withinRound } from '../../src/core/rounds.js';
-import type { FaultDraw, Run, Violation } from '../../src/core/run.js';
+import type { FaultDraw, Run, Seed, Violation } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { callLines } from '../calls.js';
 import { drawSentences } from '../draws.js';
@@ -26,6 +26,8 @@ export interface Failure extends RecordedRun {
   readonly commands: PageCommands;
   /** Whether the case is what its seed generates, or else where it comes from. */
   readonly caseKind: 'seed' | 'shrunk' | 'saved';
+  /** Of a shrunk case: the seed that has failed. Shrinking may have given the case another one. */
+  readonly fromSeed?: Seed | undefined;
   readonly origin: Origin;
   /** The working directory. Frames of a stack are shown relative to it. */
   readonly directory: string;
@@ -106,8 +108,8 @@ export function factsOf(failure: Failure): PageFacts {
   };
 }
 
-function aboutOf({ run: { scenario, seed, verdict, case: run }, caseKind }: Failure): readonly string[] {
-  const ofCase = { seed: `seed ${seed}`, shrunk: `the shrunk case of seed ${seed}`, saved: `a saved case of seed ${seed}` };
+function aboutOf({ run: { scenario, seed, verdict, case: run }, caseKind, fromSeed = seed }: Failure): readonly string[] {
+  const ofCase = { seed: `seed ${seed}`, shrunk: `the shrunk case of seed ${fromSeed}`, saved: `a saved case of seed ${seed}` };
   return [
     `scenario ${scenario}`,
     ofCase[caseKind],
@@ -221,7 +223,6 @@ const hostsOf = ({ params }: FaultDraw): readonly NodeId[] =>
 function faultsOf({ run, trace, explanation }: Failure, endMicros: Micros): readonly FaultFacts[] {
   const starts = trace.filter(({ body }) => body.type === 'phase' && 'phase' in body && body.phase === 'chaos').map(({ at }) => at);
   const startOf = (round: number): Micros => starts[round - 1] ?? (round === 1 ? 0 : Number.POSITIVE_INFINITY);
-  const { labels, confirmed = [] } = explanation.neededFaults ?? {};
   const beginOf = ({ before, label, params }: FaultDraw): Micros =>
     before === undefined
       ? startOf(roundAt(run.case, params.startMicros)) + withinRound(run.case, params.startMicros)
@@ -232,8 +233,7 @@ function faultsOf({ run, trace, explanation }: Failure, endMicros: Micros): read
       // A run that was terminated has not reported its faults.
       const hasStruck = run.traceHash === '' ? undefined : hasFired(run.faults, { fault: fault.id, label: fault.label });
       const isOff = run.case.disabled?.includes(fault.label) === true;
-      const isKept = hasStruck && labels?.includes(fault.label);
-      const needed = isKept === true ? confirmed.includes(fault.label) || undefined : isKept;
+      const { needed, effect } = needOf(fault.label, hasStruck, explanation);
       const fromMicros = beginOf(fault);
       return {
         label: fault.label,
@@ -243,25 +243,30 @@ function faultsOf({ run, trace, explanation }: Failure, endMicros: Micros): read
         parameters: describeFault(fault),
         ...(needed === undefined ? {} : { needed }),
         isOff,
-        effect: isOff ? 'switched off' : effectText(hasStruck, isKept, needed),
+        effect: isOff ? 'switched off' : effect,
       };
     });
 }
 
-function effectText(hasStruck: boolean | undefined, isKept: boolean | undefined, needed: boolean | undefined): string {
-  if (hasStruck === undefined) return 'not known';
-  if (!hasStruck) return 'never struck';
-  if (isKept === undefined) return 'struck';
-  if (!isKept) return 'not needed for this failure';
-  return needed === true ? 'needed, in other schedules too' : 'needed here, but may only shift the timing';
+/** Only what a run without the fault has shown. */
+function needOf(label: string, hasStruck: boolean | undefined, explanation: Explanation): Pick<FaultFacts, 'needed' | 'effect'> {
+  if (hasStruck === undefined) return { effect: 'not known' };
+  if (!hasStruck) return { needed: false, effect: 'never struck' };
+  if (explanation.failsWithoutFaults === true) return { needed: false, effect: 'struck, but the same check fails without any fault' };
+  const trial = explanation.neededFaults?.trials.find((one) => one.label === label);
+  if (trial === undefined) return { effect: 'struck' };
+  if (trial.result === 'fails the same') return { needed: false, effect: 'not needed: the same failure occurs without it' };
+  if (trial.result === 'fails alike') return { effect: 'without it, the same check fails with other values' };
+  const instead = trial.failure === undefined ? 'the run passes' : `another failure appears: ${printable(trial.failure)}`;
+  return { needed: true, effect: `needed${trial.isIncidental === true ? ' in this schedule' : ''}: without it, ${instead}` };
 }
 
-function settingsOf({ run: { case: run, traceHash }, trace, origin }: Failure): readonly Setting[] {
+function settingsOf({ run: { case: run, traceHash }, trace, origin, fromSeed = run.seed }: Failure): readonly Setting[] {
   const { operations } = run.workload;
   const hosts = [...new Set(trace.map(({ node }) => node))].filter((host) => host !== '');
   return [
     { name: 'Scenario', value: run.scenario },
-    { name: 'Seed', value: String(run.seed) },
+    { name: 'Seed', value: fromSeed === run.seed ? String(run.seed) : `${fromSeed}; the shrunk case takes its randomness from ${run.seed}` },
     ...(run.bug === undefined ? [] : [{ name: 'Known bug', value: run.bug }]),
     ...(hosts.length === 0 ? [] : [{ name: 'Hosts', value: hosts.join(', ') }]),
     ...(operations.length === 0 ? [] : [{ name: 'Workload', value: counted(operations.length, 'planned operation') }]),

@@ -23,8 +23,8 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
     const first = await runOnce(request);
     const checked = await recordAndCheck(first, request);
     const unwritten = await writeTrace(checked, request);
-    const explanation = await explainIfNeeded(checked, request);
-    const code = await report({ ...checked, explanation, unwritten }, request);
+    const explained = await explainIfNeeded(checked, request);
+    const code = await report({ ...checked, ...explained, unwritten }, request);
     return signal.aborted ? EXIT.interrupted : code;
   } finally {
     request.early.end();

@@ -18,7 +18,7 @@ import { type CaseOutcome, traceUntilHang } from '../runs/run-case.js';
 import { HANG_TIMEOUT_MS } from '../runs/stall.js';
 import { commandSetting, withRelativePaths } from './command-setting.js';
 
-export interface ExplainedRun extends Pick<Failure, 'overview' | 'tlc' | 'caseKind'> {
+export interface ExplainedRun extends Pick<Failure, 'overview' | 'tlc' | 'caseKind' | 'fromSeed'> {
   readonly outcome: Pick<CaseOutcome, 'run' | 'trace'>;
   /** Made from the run when absent. */
   readonly explanation?: Explanation | undefined;
@@ -75,12 +75,13 @@ interface PageParts {
 
 /** The file is written completely or not at all. Throws UsageError. */
 export async function writePage(path: string, explained: ExplainedRun, { trace, commands, module, knobs = {} }: PageParts): Promise<void> {
-  const { outcome, explanation, overview, tlc, caseKind } = explained;
+  const { outcome, explanation, overview, tlc, caseKind, fromSeed } = explained;
   const { run } = outcome;
   const failure: Failure = {
     run,
     trace,
     caseKind,
+    fromSeed,
     ...(overview && { overview }),
     ...(tlc && { tlc }),
     // A pass has no story.

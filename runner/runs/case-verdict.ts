@@ -1,5 +1,5 @@
 /** A short result of a case, sufficient to decide whether two cases fail in the same way. */
-import { checkIdentity, type FailedCheck } from '../../src/core/failure-identity.js';
+import { checkIdentity, type FailedCheck, shortDigest } from '../../src/core/failure-identity.js';
 import type { Case, Run } from '../../src/core/run.js';
 import { hostsOf } from '../../src/core/scenario-mode.js';
 import { placeOf } from '../../src/node/places/place.js';
@@ -19,6 +19,10 @@ export interface CaseVerdict extends Expected {
   readonly work?: number | undefined;
   /** A horizon has ended the run before any failure. It counts as a pass, but might have failed later. */
   readonly isCut?: true;
+  /** It was cut because it had not converged within `Moment.patienceMicros`. */
+  readonly isStalled?: true;
+  /** A digest of what the failure says, with its values. Absent for a pass. */
+  readonly wording?: string;
   /** Only one check has judged the run, so another one might have failed first. `effects` says nothing then. */
   readonly isScreened?: true;
 }
@@ -50,13 +54,19 @@ export function verdictOf(run: Judged, effects = ''): CaseVerdict {
     events,
     effects,
     ...end,
+    ...(verdict !== 'pass' && { wording: wordingOf(run) }),
     ...(calls && { calls }),
   };
 }
 
+const wordingOf = ({ violations: [first], reason = '' }: FailedRun): string =>
+  shortDigest(first === undefined ? reason.split('\n    at ', 1) : [first.expected, first.seen]);
+
 /** The verdict of a run that had this horizon, if any. */
 export const verdictWithin = (verdict: CaseVerdict, horizon: Horizon | undefined): CaseVerdict =>
-  horizon?.isPassed === true ? { ...verdict, verdict: 'pass', invariant: null, signature: 'pass', isCut: true } : verdict;
+  horizon?.isPassed === true
+    ? { ...verdict, verdict: 'pass', invariant: null, signature: 'pass', isCut: true, ...(horizon.isStalled && { isStalled: true }) }
+    : verdict;
 
 /** Without a violation, the verdict is the check. */
 export function failedCheckOf({ verdict, violations: [first], reason = '', thrown, case: run }: FailedRun): FailedCheck {

@@ -53,6 +53,7 @@ export class Budgeted {
   readonly #firedAt = new Map<string, Rerun['firedAt']>();
   /** Of the latest run. */
   #work = 0;
+  #turn: Promise<CaseVerdict | undefined> = Promise.resolve(undefined);
 
   constructor(rerun: Rerunner, work = EXPLAINING_WORK, busyMs = EXPLAINING_MS_MAX) {
     this.#rerun = rerun;
@@ -70,7 +71,11 @@ export class Budgeted {
   }
 
   /** Undefined if the budget does not cover so many runs; by default, this one and a recorded one. */
-  async verdict(variation: Variation, runs = 1 + RECORDING_FACTOR): Promise<CaseVerdict | undefined> {
+  verdict(variation: Variation, runs = 1 + RECORDING_FACTOR): Promise<CaseVerdict | undefined> {
+    return (this.#turn = this.#turn.then(() => this.#verdictNow(variation, runs)));
+  }
+
+  async #verdictNow(variation: Variation, runs: number): Promise<CaseVerdict | undefined> {
     const key = JSON.stringify(variation);
     const known = this.#verdicts.get(key);
     if (known !== undefined) return known;

@@ -1,73 +1,44 @@
-/** Explains the failure of a simulation: which faults it needs, and where it parts from a passing run. */
+/** Explains a failure by reruns: which faults it needs, and for the traffic of a simulation, where it parts from a passing run. */
 import { explain } from '../../../reports/explain.js';
-import type { Explanation, NeededFaults } from '../../../reports/explanation.js';
-import type { Run } from '../../../src/core/run.js';
+import type { Explanation } from '../../../reports/explanation.js';
+import { isOfTraffic } from '../../../reports/story/selection.js';
+import type { FaultDraw } from '../../../src/core/run.js';
 import type { Simulated } from '../../../src/sim/simulate-options.js';
-import { nearestPass } from './nearest-pass.js';
-import { neededAbsences } from './needed-absences.js';
-import { type EnoughFaults, enoughFaults, namesOf, suspectsOf } from './needed-faults.js';
-import { confirmedFaults } from './other-schedules.js';
 import { type Budgeted, EXPLAINING_MS_MAX } from '../../runs/reruns.js';
+import { nearestPass } from './nearest-pass.js';
+import { type Needs, needsOf } from './necessity.js';
+import { suspectsOf } from './suspects.js';
 
 type Recorded = Pick<Simulated, 'run' | 'trace'>;
-type Findings = Pick<Explanation, 'neededFaults' | 'neededAbsences' | 'areAbsencesConfirmed' | 'failsWithoutFaults' | 'outOfBudget'>;
 
-export async function explainByReruns({ run, trace }: Recorded, runs: Budgeted): Promise<Explanation> {
+/** @param only the labels of the faults to try; all when absent. */
+export async function explainByReruns({ run, trace }: Recorded, runs: Budgeted, only?: readonly string[]): Promise<Explanation> {
   const suspects = suspectsOf(run, trace);
-  const enough = await enoughFaults(run, suspects, runs);
-  const absences = await absencesIn(run, enough, runs);
-  const passing = await nearestPass(
-    run,
-    trace,
-    suspects.filter((fault) => enough?.kept.includes(fault) !== false),
-    runs,
-  );
-  const lacksPass = passing === undefined || (passing.change === 'without faults' && suspects.length > 1);
-  const needed = enough && (await neededOf(run, enough, suspects.length, runs));
+  const needs = await needsOf(run, suspects, runs, only && suspects.filter(({ label }) => only.includes(label)));
+  const lacksNeeds = runs.ranOutOf !== undefined && suspects.length > 0 && needs.neededFaults?.isSmallest !== true;
+  const relevant = relevantOf(suspects, needs);
+  const isTraffic = isOfTraffic(run, trace);
+  const passing = isTraffic ? await nearestPass(run, trace, relevant, runs) : undefined;
+  const lacksPass = isTraffic && (passing === undefined || (passing.change === 'without faults' && suspects.length > 1));
+  const undone = [...(lacksNeeds ? ['which faults the failure needs'] : []), ...(lacksPass ? ['the nearest passing run'] : [])];
+  const isKnown = suspects.length === 0 || needs.neededFaults !== undefined;
   return {
-    ...explain(run, trace, { needed: needed?.labels, passing }),
-    ...absences,
-    ...findingsOf(suspects.length, needed, runs, lacksPass),
+    ...explain(run, trace, { needed: isKnown ? relevant.map(({ label }) => label) : undefined, passing }),
+    ...needs,
+    ...(runs.ranOutOf !== undefined && undone.length > 0 && { outOfBudget: outOfBudgetText(runs, undone) }),
   };
 }
 
-/** Only the faults, for a failure whose invariant or spec names its own events. */
-export async function explainFaults({ run, trace }: Recorded, runs: Budgeted): Promise<Findings> {
-  const suspects = suspectsOf(run, trace);
-  const enough = await enoughFaults(run, suspects, runs);
-  const absences = await absencesIn(run, enough, runs);
-  const needed = enough && (await neededOf(run, enough, suspects.length, runs));
-  return { ...absences, ...findingsOf(suspects.length, needed, runs, false) };
+/** The faults that the failure needs. If that is no single one, any of them may have caused it. */
+function relevantOf(suspects: readonly FaultDraw[], { neededFaults, failsWithoutFaults }: Needs): readonly FaultDraw[] {
+  if (failsWithoutFaults === true) return [];
+  const needed = suspects.filter(({ label }) => neededFaults?.labels.includes(label));
+  return needed.length > 0 ? needed : suspects;
 }
 
-async function neededOf(run: Run, { kept, isSmallest }: EnoughFaults, suspects: number, runs: Budgeted): Promise<NeededFaults> {
-  const confirmed = isSmallest ? await confirmedFaults(run, kept, runs.renewed()) : [];
-  return {
-    labels: kept.map(({ label }) => label),
-    names: namesOf(kept),
-    others: suspects - kept.length,
-    isSmallest,
-    confirmed: confirmed.map(({ label }) => label),
-    confirmedNames: namesOf(confirmed),
-  };
-}
-
-async function absencesIn(run: Run, enough: EnoughFaults | undefined, runs: Budgeted): Promise<Findings> {
-  return enough?.kept.length === 0 ? neededAbsences(run, runs) : {};
-}
-
-function findingsOf(suspects: number, needed: NeededFaults | undefined, runs: Budgeted, lacksPass: boolean): Findings {
-  const undone = [
-    ...(needed?.isSmallest === true ? [] : ['the smallest set of faults']),
-    ...(lacksPass ? ['the nearest passing run'] : []),
-  ];
+function outOfBudgetText({ ranOutOf }: Budgeted, undone: readonly string[]): string {
   const missing = `before finding ${undone.join(' and ')}`;
-  const outOfBudget =
-    runs.ranOutOf === 'time'
-      ? `The ${EXPLAINING_MS_MAX / 1_000} s of CPU time for explaining ran out ${missing}. A faster machine may find more, and a smaller case needs less.`
-      : `The budget of reruns for explaining ran out ${missing}. A smaller case needs less.`;
-  return {
-    ...(needed === undefined || suspects === 0 ? {} : { neededFaults: needed, failsWithoutFaults: needed.labels.length === 0 }),
-    ...(runs.ranOutOf !== undefined && undone.length > 0 ? { outOfBudget } : {}),
-  };
+  return ranOutOf === 'time'
+    ? `The ${EXPLAINING_MS_MAX / 1_000} s of CPU time for explaining ran out ${missing}. A faster machine may find more, and a smaller case needs less.`
+    : `The budget of reruns for explaining ran out ${missing}. A smaller case needs less.`;
 }

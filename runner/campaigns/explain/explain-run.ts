@@ -6,13 +6,14 @@ import { isOfSimulation } from '../../../src/core/scenario-mode.js';
 import { explain } from '../../../reports/explain.js';
 import type { Explanation } from '../../../reports/explanation.js';
 import { CasePool, type CasePoolOptions } from '../../runs/case-pool.js';
-import { type CaseVerdict, checkOf, verdictOf } from '../../runs/case-verdict.js';
+import { failsAlike, verdictOf } from '../../runs/case-verdict.js';
 import type { CaseOutcome } from '../../runs/run-case.js';
 import { WORK_PER_SECOND, WorkBudget } from '../../runs/work.js';
-import { type FaultImpacts, faultImpacts } from '../shrink/fault-impacts.js';
+import type { Shrunk } from '../shrink/shrinking.js';
 import { likelihoodOf } from '../likelihood/likelihood.js';
-import { isOfTraffic } from '../../../reports/story/selection.js';
-import { explainByReruns, explainFaults } from './explain-by-reruns.js';
+import { explainByReruns } from './explain-by-reruns.js';
+import { type FaultImpacts, faultImpacts } from './necessity.js';
+import { smallerCase, type SmallerOptions } from './smaller-case.js';
 import { Budgeted, type Rerunner } from '../../runs/reruns.js';
 import { versionsAlone } from './versions-alone.js';
 
@@ -30,6 +31,10 @@ export interface ExplainOptions {
   readonly wantsEffects?: boolean;
   /** Leaves out `faultEffects`, which only JSON has, unless they are wanted. */
   readonly omitsEffects?: boolean;
+  /** The labels of the faults that the failure may need; all when absent. */
+  readonly onlyFaults?: readonly string[] | undefined;
+  /** The CPU time that is left for explaining. */
+  readonly busyMs?: number;
   readonly signal?: AbortSignal;
 }
 
@@ -39,27 +44,15 @@ export async function explainRun(outcome: CaseOutcome, pool: CasePool, options: 
   const { run, trace, completed } = outcome;
   if (!completed || run.verdict === 'nondeterminism') return explain(run, trace);
   const rerun = pool.rerunner(run.case);
-  const runs = isOfSimulation(run.case) ? new Budgeted(rerun) : new Budgeted(screening(rerun, run), SCENARIO_WORK);
-  const hasFailed = run.verdict !== 'pass';
-  const told = hasFailed && isOfTraffic(run, trace) ? await explainByReruns(outcome, runs) : undefined;
-  const findings = hasFailed && told === undefined ? await explainFaults(outcome, runs) : {};
+  const runs = new Budgeted(rerun, isOfSimulation(run.case) ? undefined : SCENARIO_WORK, options.busyMs);
+  const shown = run.verdict === 'pass' ? explain(run, trace) : await explainByReruns(outcome, runs, options.onlyFaults);
   const impacts = await impactsOf(run, rerun, runs, options);
-  const shown = told ?? explain(run, trace, { needed: findings.neededFaults?.labels });
   const likelihood =
     when === undefined
       ? undefined
       : await likelihoodOf(run, trace, verdictOf(run), rerun, { work: when, ...(signal === undefined ? {} : { signal }) }, shown.events);
   const alone = await versionsAlone(run, rerun);
-  return { ...shown, ...findings, ...alone, ...(likelihood && { likelihood }), ...impacts };
-}
-
-/** Reruns look only for this failure. Those that merely look for fewer faults end soon after its moment, since a later one would explain less. */
-function screening(rerun: Rerunner, run: Run): Rerunner {
-  const failure = verdictOf(run);
-  return (variation, isRecorded, limit) => {
-    const soonAfter = variation.redraw === undefined ? failure.end : undefined;
-    return rerun({ ...variation, soonAfter, onlyCheck: checkOf(failure) }, isRecorded, limit);
-  };
+  return { ...shown, ...alone, ...(likelihood && { likelihood }), ...impacts };
 }
 
 function impactsOf(run: Run, rerun: Rerunner, runs: Budgeted, { wantsEffects, omitsEffects }: ExplainOptions): Promise<FaultImpacts> {
@@ -72,8 +65,13 @@ function impactsOf(run: Run, rerun: Rerunner, runs: Budgeted, { wantsEffects, om
 
 async function impactsWithin(run: Run, runs: Budgeted): Promise<FaultImpacts> {
   if (!runs.affords(run.faults.filter(({ fired }) => fired > 0).length + 2)) return {};
-  let turn: Promise<CaseVerdict | undefined> = Promise.resolve(undefined);
-  return faultImpacts(run, (disabled) => (turn = turn.then(() => runs.verdict({ disabled }, 1))));
+  return faultImpacts(run, (disabled) => runs.verdict({ disabled }, 1));
+}
+
+export interface SmallerRun {
+  readonly shrunk: Shrunk;
+  /** Recorded. */
+  readonly outcome: CaseOutcome;
 }
 
 /** Records and explains the failure of one case, with threads of its own. */
@@ -97,17 +95,29 @@ export class Explainer {
     return this.#pool.tryToRecord(run);
   }
 
-  /** Call it last: it ends the threads. */
-  async explain(outcome: CaseOutcome): Promise<Explanation> {
+  /** Undefined if none is found, or if it does not fail again when it is recorded. */
+  async smaller(run: Run, parts: Pick<SmallerOptions, 'scenario' | 'faults'>): Promise<SmallerRun | undefined> {
+    const pool = this.#pool;
+    const shrunk = await smallerCase(run, { ...parts, rerunner: (one) => pool.rerunner(one), record: (one) => pool.record(one) });
+    const outcome = shrunk && (await pool.tryToRecord(shrunk.case));
+    if (shrunk === undefined || outcome?.run.traceHash !== shrunk.verdict.traceHash) return undefined;
+    return failsAlike(shrunk.verdict, verdictOf(outcome.run)) ? { shrunk, outcome } : undefined;
+  }
+
+  /** Like `explain`, and keeps the threads. */
+  async explainOne(outcome: CaseOutcome, options: ExplainOptions = {}): Promise<Explanation> {
     try {
-      return await explainRun(outcome, this.#pool, this.#options);
+      return await explainRun(outcome, this.#pool, { ...this.#options, ...options });
     } catch (error) {
       // A case file has the answers of a real server only for its own run.
       if (isServerError(error)) return explain(outcome.run, outcome.trace);
       throw error;
-    } finally {
-      await this.end();
     }
+  }
+
+  /** Call it last: it ends the threads. */
+  explain(outcome: CaseOutcome): Promise<Explanation> {
+    return this.explainOne(outcome).finally(() => this.end());
   }
 
   end(): Promise<void> {

@@ -7,7 +7,7 @@ import type { HeldLink } from '../../../src/core/hosts.js';
 import type { Micros } from '../../../src/core/ports.js';
 import type { FaultDraw, Run } from '../../../src/core/run.js';
 import { roughly, type TraceEvent } from '../../../src/core/trace.js';
-import { nameOf } from './needed-faults.js';
+import { nameOf } from './suspects.js';
 import type { Budgeted, Variation } from '../../runs/reruns.js';
 
 const TRIES_MAX = 4;

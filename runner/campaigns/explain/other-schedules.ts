@@ -1,47 +1,40 @@
 /**
- * Leaving a fault out also changes the schedule, so one pass without it proves nothing. A failure needs a fault only if other schedules, from its
- * first effect on, fail with it and do not fail without it.
+ * Leaving a fault out also changes the schedule, so a run may need a fault only for its timing. Other schedules, from the fault's first effect on,
+ * tell the two apart.
  */
-import type { Micros } from '../../../src/core/ports.js';
-import type { FaultDraw, Run } from '../../../src/core/run.js';
-import { failsAlike, verdictOf } from '../../runs/case-verdict.js';
+import type { Run } from '../../../src/core/run.js';
+import { checkOf, failsAlike, verdictOf } from '../../runs/case-verdict.js';
 import type { Budgeted } from '../../runs/reruns.js';
-import { allBut } from './needed-faults.js';
 
 /** With these, a fault that only shifts the timing is confirmed less than once in ten, however likely the failure is. */
 const SCHEDULES_WITH = 5;
 const FAILURES_MIN = 2;
 const SCHEDULES_WITHOUT = 4;
 
-/** @param kept the run fails with only these faults. One that the budget leaves untried is not confirmed. */
-export async function confirmedFaults(run: Run, kept: readonly FaultDraw[], runs: Budgeted): Promise<readonly FaultDraw[]> {
-  const others = allBut(kept, run);
-  const firedAt = kept.length === 0 ? undefined : await runs.firedAt({ disabled: others });
-  if (firedAt === undefined) return [];
-  const momentOf = ({ label }: FaultDraw): Micros => firedAt[label] ?? 0;
-  const confirmed: FaultDraw[] = [];
-  // The earlier schedules differ, the less often the failure recurs. So the first fault that is not confirmed ends the search.
-  for (const fault of kept.toSorted((a, b) => momentOf(b) - momentOf(a))) {
-    if (!(await othersNeed(fault.label, { run, others, afterMicros: momentOf(fault) }, runs))) break;
-    confirmed.push(fault);
-  }
-  return kept.filter((fault) => confirmed.includes(fault));
-}
-
 interface Schedules {
-  readonly run: Run;
-  /** What all of them leave out. */
-  readonly others: readonly string[];
-  readonly afterMicros: Micros;
+  /** Other schedules fail with these, and none without them. */
+  readonly confirmed: readonly string[];
+  /** Another schedule fails without these. */
+  readonly incidental: readonly string[];
 }
 
-/** @param part what `Variation.disabled` takes */
-export async function othersNeed(part: string, { run, others, afterMicros }: Schedules, runs: Budgeted): Promise<boolean> {
-  const fails = async (disabled: readonly string[], nth: number): Promise<boolean | undefined> => {
-    const verdict = await runs.verdict({ disabled, redraw: { afterMicros, nth } }, 1);
-    return verdict && failsAlike(verdictOf(run), verdict);
-  };
-  return (await recurs((nth) => fails(others, nth))) && isAbsent((nth) => fails([...others, part], nth));
+/** @param needed what `Variation.disabled` takes. What the budget leaves untried is in neither list. */
+export async function inOtherSchedules(run: Run, needed: readonly string[], runs: Budgeted): Promise<Schedules> {
+  const failure = verdictOf(run);
+  const onlyCheck = checkOf(failure);
+  const confirmed: string[] = [];
+  const incidental: string[] = [];
+  const firedAt = needed.length === 0 ? undefined : await runs.firedAt({ onlyCheck });
+  for (const part of firedAt === undefined ? [] : needed) {
+    const fails = async (disabled: readonly string[], nth: number): Promise<boolean | undefined> => {
+      const verdict = await runs.verdict({ disabled, onlyCheck, redraw: { afterMicros: firedAt?.[part] ?? 0, nth } }, 1);
+      return verdict?.work === undefined ? undefined : failsAlike(failure, verdict);
+    };
+    const failsWithout = await everFails((nth) => fails([part], nth));
+    if (failsWithout === true) incidental.push(part);
+    else if (failsWithout === false && (await recurs((nth) => fails([], nth)))) confirmed.push(part);
+  }
+  return { confirmed, incidental };
 }
 
 /** Undefined if the budget does not cover the run. */
@@ -53,7 +46,10 @@ async function recurs(fails: Fails): Promise<boolean> {
   return missing === 0;
 }
 
-async function isAbsent(fails: Fails): Promise<boolean> {
-  for (let nth = 0; nth < SCHEDULES_WITHOUT; nth++) if ((await fails(nth)) !== false) return false;
-  return true;
+async function everFails(fails: Fails): Promise<boolean | undefined> {
+  for (let nth = 0; nth < SCHEDULES_WITHOUT; nth++) {
+    const result = await fails(nth);
+    if (result !== false) return result;
+  }
+  return false;
 }

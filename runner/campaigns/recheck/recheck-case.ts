@@ -12,7 +12,8 @@ import { expectedOf, verdictOf } from '../../runs/case-verdict.js';
 import type { CaseOutcome } from '../../runs/run-case.js';
 import type { Recheck, RecheckWatching } from './recheck.js';
 
-const DIRECTORY = join('.kelpie-dst', 'cases');
+/** For cases that a command finds without being asked to. */
+export const CASES_DIRECTORY = join('.kelpie-dst', 'cases');
 
 export interface Commands {
   readonly reproduce: string;
@@ -35,9 +36,9 @@ export async function recheckOf(file: CaseFile, run: Run, project: Project, watc
 
 /** @param original the path of the case that passes. That file stays as it is. */
 export async function saveNearby(original: string, { run, trace }: CaseOutcome, project: Project): Promise<Commands> {
-  const path = join(DIRECTORY, `${basename(original).replace(/(?:\.min|\.case)*\.json$/, '')}.nearby.json`);
+  const path = join(CASES_DIRECTORY, `${basename(original).replace(/(?:\.min|\.case)*\.json$/, '')}.nearby.json`);
   const reproduce = replayCommandOf(path, project.moduleOf(run.scenario));
-  await mkdir(DIRECTORY, { recursive: true });
+  await mkdir(CASES_DIRECTORY, { recursive: true });
   await writeCaseFile(path, {
     case: run.case,
     expected: expectedOf(verdictOf(run)),

@@ -2,6 +2,7 @@
  * Replaces a case with smaller ones as long as they fail in the same way. Several candidates run at once, and the first of them that fails
  * is taken, so that the result does not depend on the number of workers. No candidate runs twice.
  */
+import type { Micros } from '../../../src/core/ports.js';
 import type { Case } from '../../../src/core/run.js';
 import { canonical } from '../../../src/core/trace.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
@@ -29,6 +30,10 @@ export class Minimiser {
   runs = 0;
   /** By the canonical form of the case. */
   readonly verdicts = new Map<string, CaseVerdict>();
+  /** For a failure to converge: a candidate that is still not done so long after healing is taken, until `confirm` shows better. */
+  patienceMicros: Micros | undefined;
+  /** The smallest case that has failed without the help of that patience. */
+  #confirmed: Case;
   readonly #judge: Judge;
   readonly #isValid: (run: Case) => boolean;
   readonly #atOnce: number;
@@ -44,6 +49,7 @@ export class Minimiser {
     isValid: (run: Case) => boolean = () => true,
   ) {
     this.best = from;
+    this.#confirmed = from;
     this.verdict = verdict;
     // A candidate that equals the best case would always be taken again.
     this.verdicts.set(canonical(from), verdict);
@@ -61,7 +67,7 @@ export class Minimiser {
 
   /** Takes the first candidate that fails in the same way. Candidates are made only when they are needed. */
   async takeFirst(candidates: Iterable<Case>, extent: Extent = 'until-failure'): Promise<boolean> {
-    const soonAfter = extent === 'whole' ? undefined : this.verdict.end;
+    const soonAfter = this.#horizonOf(extent);
     const hasRun = (key: string): boolean => this.verdicts.has(key) && (extent !== 'whole' || isFinal(this.verdicts.get(key)));
     const waiting = candidates[Symbol.iterator]();
     for (;;) {
@@ -78,19 +84,46 @@ export class Minimiser {
         const verdict = verdicts[index] as CaseVerdict; // one for each of the batch
         this.verdicts.set(canonical(candidate), verdict);
         this.#bounds.work?.spend(verdict.work);
-        if (failsAlike(this.verdict, verdict)) {
-          this.best = candidate;
-          this.verdict = verdict;
-          return true;
-        }
+        if (this.#takes(candidate, verdict)) return true;
       }
     }
+  }
+
+  #horizonOf(extent: Extent): Moment | undefined {
+    const { patienceMicros, verdict } = this;
+    // A run that does not converge ends at its bound anyway.
+    if (patienceMicros !== undefined) return verdict.end && { ...verdict.end, patienceMicros };
+    return extent === 'whole' ? undefined : verdict.end;
+  }
+
+  #takes(candidate: Case, verdict: CaseVerdict): boolean {
+    const isAlike = failsAlike(this.verdict, verdict);
+    if (isAlike) [this.#confirmed, this.verdict] = [candidate, verdict];
+    if (isAlike || verdict.isStalled === true) this.best = candidate;
+    return this.best === candidate;
+  }
+
+  /**
+   * Runs a best case that has only stalled to its end. If it converges after all, the last case that has really failed is the best one again.
+   * @returns whether the best case has stayed
+   */
+  async confirm(judge: (run: Case) => Promise<CaseVerdict>): Promise<boolean> {
+    const { best } = this;
+    if (best === this.#confirmed) return true;
+    this.best = this.#confirmed;
+    const verdict = await judge(best);
+    this.runs++;
+    this.verdicts.set(canonical(best), verdict);
+    if (this.#takes(best, verdict)) return true;
+    for (const [key, { isStalled }] of this.verdicts) if (isStalled === true) this.verdicts.delete(key);
+    return false;
   }
 
   async #verdictOf(candidate: Case, soonAfter: Moment | undefined, extent: Extent): Promise<CaseVerdict> {
     const verdict = await this.#judge(candidate, soonAfter, extent === 'screened' ? checkOf(this.verdict) : undefined);
     // Another check may fail before this one.
-    return verdict.isScreened === true && failsAlike(this.verdict, verdict) ? this.#judge(candidate, soonAfter) : verdict;
+    const mayBeTaken = verdict.isStalled === true || failsAlike(this.verdict, verdict);
+    return verdict.isScreened === true && mayBeTaken ? this.#judge(candidate, soonAfter) : verdict;
   }
 
   /** Takes candidates until none fails; `candidatesOf` makes those of the best case so far. */

@@ -9,7 +9,7 @@ import { modeOf } from '../../../src/core/scenario-mode.js';
 import { isPlainNetwork, PLAIN_QUANTUM_MICROS, plainNetworkOf, withUsualMachines } from '../../cases/plain-world.js';
 import { fewerCalls, fewerCallsWithOtherChanges, simplerCalls } from './call-passes.js';
 import type { Minimiser } from './minimiser.js';
-import { PARTS_IN_DETAIL_MAX, partsOf, withOtherSeeds } from './necessity.js';
+import { PARTS_IN_DETAIL_MAX, partsOf, withOtherSeeds } from './case-parts.js';
 import type { Recording } from './shrinking.js';
 import { simplerRollouts } from '../../../src/core/rollout.js';
 

@@ -1,5 +1,7 @@
 /** Applies the shrinking passes in rounds, until none of them makes the case smaller. */
 import type { Scenario } from '../../../src/core/scenario.js';
+import type { Micros } from '../../../src/core/ports.js';
+import { SECOND } from '../../../src/core/time.js';
 import type { Case } from '../../../src/core/run.js';
 import { whyRefused } from '../../cases/case-check.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
@@ -8,9 +10,14 @@ import { Minimiser } from './minimiser.js';
 import { COARSE_PASSES, DECISIONS_PASS, FINE_PASSES, type NamedPass, SEEDS_PASS } from './passes.js';
 import type { ShrinkOptions, Shrunk, Sizes } from './shrinking.js';
 
+/** Most runs that converge at all do so within this time after healing. If the result then converges, the search is repeated with more. */
+const PATIENCE_MICROS: Micros = 15 * SECOND;
+const PATIENCE_FACTOR = 4;
+
 /** Resolves to the smallest case found, also when it is interrupted. That is the original case when nothing can be left out. */
 export async function shrink(given: Case, verdict: CaseVerdict, options: ShrinkOptions): Promise<Shrunk> {
-  const { pool, scenario, faults, bounds, signal, onStep } = options;
+  const { pool, scenario, faults, bounds, signal, onStep, keepsSeed = false } = options;
+  const { confirm = (run: Case): Promise<CaseVerdict> => pool.judgeCandidate(run, undefined) } = options;
   const from = { ...given, ...(verdict.calls && { calls: verdict.calls }) };
   const opens = (run: Case): boolean => whyRefused(run, scenario, faults) === undefined;
   // `replay` must open the result. A case that it would refuse already can still become smaller.
@@ -26,20 +33,29 @@ export async function shrink(given: Case, verdict: CaseVerdict, options: ShrinkO
     for (const pass of passes) taken = (await simplify(pass)) || taken;
     return taken;
   };
-  // Recorded decisions fit only this very case, so only the decisions can still be simplified.
-  const wasRecorded = from.strategy.kind === 'replay';
-  let isOverdue = false;
-  let simpler = !wasRecorded;
-  try {
+  const search = async (): Promise<void> => {
+    // Recorded decisions fit only this very case, so only the decisions can still be simplified.
+    let simpler = from.strategy.kind !== 'replay';
     while (simpler) {
       while (await round(COARSE_PASSES));
-      simpler = (await round(FINE_PASSES)) || (await simplify(SEEDS_PASS));
+      simpler = (await round(FINE_PASSES)) || (!keepsSeed && (await simplify(SEEDS_PASS)));
     }
-    await simplify(DECISIONS_PASS);
-  } catch (error) {
-    isOverdue = error instanceof OutOfTime;
-    if (!isOverdue && signal?.aborted !== true) throw error;
+    // To record the decisions of a run that does not converge takes as long as all of the search.
+    if (!keepsSeed && verdict.verdict !== 'liveness') await simplify(DECISIONS_PASS);
+  };
+  let isOverdue = false;
+  const unlessStopped = <T>(work: Promise<T>): Promise<T | undefined> =>
+    work.catch((error: unknown) => {
+      isOverdue ||= error instanceof OutOfTime;
+      if (!(error instanceof OutOfTime) && signal?.aborted !== true) throw error;
+      return undefined;
+    });
+  for (let patience = PATIENCE_MICROS; ; patience *= PATIENCE_FACTOR) {
+    if (verdict.verdict === 'liveness') minimiser.patienceMicros = (from.quietMicros ?? 0) + patience;
+    await unlessStopped(search());
+    if ((await unlessStopped(minimiser.confirm(confirm))) !== false || isOverdue) break;
   }
+  const { patienceMicros } = minimiser;
   return {
     case: minimiser.best,
     verdict: minimiser.verdict,
@@ -48,6 +64,7 @@ export async function shrink(given: Case, verdict: CaseVerdict, options: ShrinkO
     to: sizesOf(minimiser.best, scenario),
     runs: minimiser.runs,
     verdicts: minimiser.verdicts,
+    ...(patienceMicros !== undefined && patienceMicros < scenario.convergenceMicros && { patienceMicros }),
     cutShort: signal?.aborted === true ? 'interrupted' : minimiser.exhausted || isOverdue ? 'bound' : undefined,
   };
 }

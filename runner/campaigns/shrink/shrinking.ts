@@ -1,5 +1,6 @@
 /** What shrinking takes and returns. */
 import type { Fault } from '../../../src/core/fault.js';
+import type { Micros } from '../../../src/core/ports.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import type { Case, Run, Seed } from '../../../src/core/run.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
@@ -13,6 +14,10 @@ export interface ShrinkOptions {
   readonly faults: readonly Fault[];
   readonly bounds: Bounds;
   readonly signal?: AbortSignal;
+  /** Leaves out the costly last passes, which try other seeds and single decisions of the schedule. */
+  readonly keepsSeed?: boolean;
+  /** Runs the result of a failure to converge with its full bound. For a `pool` whose deadline would prevent that. */
+  readonly confirm?: (run: Case) => Promise<CaseVerdict>;
   /** Called after each successful pass, with its name. */
   readonly onStep?: (pass: string, sizes: Sizes, runs: number) => void;
 }
@@ -55,6 +60,8 @@ export interface Shrunk {
   readonly runs: number;
   /** By the canonical form of the case. Some runs were cut or screened. */
   readonly verdicts: ReadonlyMap<string, CaseVerdict>;
+  /** Of a failure to converge: for how long after healing the candidates ran. `verdict` is that of the full bound. */
+  readonly patienceMicros?: Micros;
   /** Why shrinking ended early; undefined when nothing more can be left out. */
   readonly cutShort: CutShort | undefined;
 }

@@ -1,14 +1,16 @@
 /** Reports shrinking at the terminal: how much smaller the case is, and whether it needs each remaining part. */
-import { clockTime, counted, grouped, printable } from '../../../reports/text.js';
+import { clockTime, counted, duration, grouped, printable } from '../../../reports/text.js';
 import { isOfSimulation } from '../../../src/core/scenario-mode.js';
-import { NECESSITY_SEEDS, type Necessity } from './necessity.js';
+import { NECESSITY_SEEDS } from './case-parts.js';
+import type { Necessity } from './parts-table.js';
 import type { CutShort, Shrunk, Sizes } from './shrinking.js';
 
 const WHAT_WIDTH_MAX = 90;
 const LABEL_WIDTH = 16;
 
 /** @param rows empty when that table was not made. */
-export function shrunkText({ from, to, fromSeed, case: run, runs, cutShort }: Shrunk, rows: readonly Necessity[]): string {
+export function shrunkText(shrunk: Shrunk, rows: readonly Necessity[]): string {
+  const { from, to, fromSeed, case: run, runs, cutShort, patienceMicros } = shrunk;
   const changes = (Object.keys(from) as (keyof Sizes)[])
     .map((name) => sizeText(name, from, to, isOfSimulation(run)))
     .filter((text) => text !== '');
@@ -19,6 +21,9 @@ export function shrunkText({ from, to, fromSeed, case: run, runs, cutShort }: Sh
     ...[...changes, ...seed].map((text) => `  ${text}`),
     '',
     ...necessityLines(rows),
+    ...(patienceMicros === undefined || rows.every(({ failing }) => failing === null)
+      ? []
+      : [`Another seed counts as failing if it has not converged ${duration(patienceMicros)} after healing.`]),
     '',
   ].join('\n');
 }

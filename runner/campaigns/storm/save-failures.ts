@@ -16,7 +16,7 @@ import { moduleFor, replayCommandOf } from '../../cases/case-module.js';
 import { type CaseOutcome, runCase } from '../../runs/run-case.js';
 import { Explainer, explainRun } from '../explain/explain-run.js';
 import { WORK_PER_SECOND, WorkBudget } from '../../runs/work.js';
-import { necessities } from '../shrink/necessity.js';
+import { necessities } from '../shrink/parts-table.js';
 import { shrink } from '../shrink/shrink.js';
 import { specStateOf } from '../../spec-checking/spec-state.js';
 import { shrunkText } from '../shrink/shrunk-text.js';
@@ -129,6 +129,8 @@ async function removeSaved(folder: string): Promise<ReadonlySet<string>> {
 /** With what is left for finding out when failures became inevitable. */
 interface Saving extends SaveOptions {
   readonly when: WorkBudget;
+  /** Of a shrunk case: the seed that has failed in the storm. */
+  readonly fromSeed?: Seed;
 }
 
 type SavedCase = Omit<CaseFile, 'format' | 'version'>;
@@ -159,7 +161,7 @@ async function saveMinimised(stem: string, saved: SavedCase, workers: number, op
     await writeCaseFile(path, small);
     smallest = path;
     const text = shrunkText(shrunk, await necessities(shrunk, pool, scenario));
-    await saveRun(stem, path, small, options, text, pool);
+    await saveRun(stem, path, small, { ...options, fromSeed: shrunk.fromSeed }, text, pool);
   } catch (error) {
     if (!signal.aborted) throw error;
   } finally {
@@ -213,7 +215,7 @@ async function saveRun(stem: string, path: string, saved: SavedCase, options: Sa
   await saveRecorded(path, saved, outcome);
   await writeFailurePage(
     `${stem}.html`,
-    { outcome, explanation, caseKind: path.endsWith('.min.json') ? 'shrunk' : 'saved' },
+    { outcome, explanation, caseKind: path.endsWith('.min.json') ? 'shrunk' : 'saved', fromSeed: options.fromSeed },
     { catalogue: options.catalogue, moduleOf: options.moduleOf ?? (() => undefined), workers: runOptions(options) },
   );
   const report = savedReport({ ...outcome, explanation, ...(await specStateOf(outcome, options.catalogue)), reproduce }, more);

@@ -27,7 +27,7 @@ export const RUN_FLAGS = {
   explain: {
     type: 'boolean',
     default: true,
-    describe: 'Repeat a failure with fewer faults and other schedules; --no-explain saves that time',
+    describe: 'Explain a failure with a smaller run; --no-explain saves that time, and shows the run of the seed',
   },
   when: WHEN_FLAG,
   logs: LOGS_FLAG,

@@ -1,5 +1,5 @@
 /** What `run` prints and writes. A file that cannot be written does not hide the result: its error is thrown after the report. */
-import type { Explanation } from '../../../reports/explanation.js';
+import type { RunReportInput } from '../../../reports/reporter.js';
 import { currentOrigin } from '../../files/current-origin.js';
 import { errorOf } from '../../files/write-whole.js';
 import { printError, printText } from '../../output/print.js';
@@ -8,7 +8,7 @@ import { exitCodeOf } from '../tlc-flags.js';
 import { printHostOutput } from './first-run.js';
 import { shrinkCommandOf } from './next-commands.js';
 import type { Request } from './request.js';
-import type { Checked } from './reruns.js';
+import type { Checked, Explained } from './reruns.js';
 import { compareWithLogged, comparisonText, exitCodeBeside } from '../../runs/logged-run.js';
 import type { ExplainedRun } from '../../pages/failure-file.js';
 
@@ -24,8 +24,16 @@ async function writePage(explained: ExplainedRun, { first }: Checked, { args, bo
   await writeFailurePage(args.html, explained, { ...project, workers: { ...project.workers, hangTimeoutMs: bounds.hangTimeoutMs } });
 }
 
-interface Result extends Checked {
-  readonly explanation: Explanation | undefined;
+async function specStateIn(
+  outcome: ExplainedRun['outcome'],
+  { first }: Checked,
+  { args }: Request,
+): Promise<Pick<RunReportInput, 'specState'>> {
+  if (outcome.run.verdict === 'pass' || !showsDetails(args)) return {};
+  return (await import('../../spec-checking/spec-state.js')).specStateOf(outcome, (await first.project.get()).catalogue);
+}
+
+interface Result extends Checked, Explained {
   /** Why the trace is not written. */
   readonly unwritten: Error | undefined;
 }
@@ -33,7 +41,7 @@ interface Result extends Checked {
 /** Returns the exit code. */
 export async function report(result: Result, request: Request): Promise<number> {
   const { args, traceFile, reporter, print, early } = request;
-  const { first, reproduce, equalIn, outcome, tlc, explanation, unwritten } = result;
+  const { first, reproduce, equalIn, outcome, tlc, explanation, smaller, unwritten } = result;
   const { overview, wallMs } = first.outcome;
   const isFailure = outcome.run.verdict !== 'pass';
   const logged = args.hash && compareWithLogged(args.hash, { ...first.outcome.run, verdict: outcome.run.verdict }, reproduce);
@@ -44,12 +52,13 @@ export async function report(result: Result, request: Request): Promise<number> 
     reproduce,
     ...shrinkCommandOf(args, outcome.run, first.checker?.flags),
   };
-  const withoutPage = await errorOf(writePage({ outcome, ...shown, caseKind: 'seed' }, result, request));
+  const ofPage: ExplainedRun =
+    smaller === undefined ? { outcome, ...shown, caseKind: 'seed' } : { outcome: smaller, explanation: smaller.explanation, caseKind: 'shrunk' };
+  const withoutPage = await errorOf(writePage(ofPage, result, request));
   const text = reporter.report({
     ...outcome,
-    ...(isFailure && showsDetails(args)
-      ? await (await import('../../spec-checking/spec-state.js')).specStateOf(outcome, (await first.project.get()).catalogue)
-      : {}),
+    ...(await specStateIn(outcome, result, request)),
+    smaller: smaller && { ...smaller, ...(args.json ? {} : await specStateIn(smaller, result, request)) },
     ...shown,
     origin: currentOrigin(),
     ...(logged && { logged }),

@@ -2,7 +2,7 @@
 import type { CrossCheck } from '../../../reports/cross-check.js';
 import { explain } from '../../../reports/explain.js';
 import type { Explanation } from '../../../reports/explanation.js';
-import type { RunReportInput } from '../../../reports/reporter.js';
+import type { RunReportInput, SmallerReport } from '../../../reports/reporter.js';
 import type { Explainer } from '../../campaigns/explain/explain-run.js';
 import type { CaseOutcome } from '../../runs/run-case.js';
 import { withTrace } from '../../runs/with-trace.js';
@@ -20,6 +20,8 @@ export interface Checked {
   readonly outcome: CaseOutcome;
   readonly reproduce: string;
   readonly explainer: Explainer | undefined;
+  /** Whether the report looks for a smaller run. */
+  readonly shrinks: boolean;
   readonly equalIn?: RunReportInput['determinismCheck'];
   readonly tlc?: CrossCheck | undefined;
 }
@@ -39,8 +41,9 @@ export async function recordAndCheck(first: FirstRun, request: Request): Promise
         bounds.signal,
       ))) ??
     ran;
-  early.story(outcome);
-  const recorded: Checked = { first, outcome, reproduce, explainer };
+  const shrinks = explainer !== undefined && (await isToBeShrunk(outcome, request));
+  if (!shrinks) early.story(outcome);
+  const recorded: Checked = { first, outcome, reproduce, explainer, shrinks };
   const checking = checkDeterminismAndTlc(recorded, request);
   return ran.run.verdict === 'pass' ? checking : ((await unlessInterrupted(checking, bounds.signal)) ?? recorded);
 }
@@ -55,14 +58,34 @@ async function checkDeterminismAndTlc(recorded: Checked, { args, bounds, early }
   return { ...recorded, outcome, equalIn, tlc: crossCheckOf(checker, outcome) };
 }
 
-export async function explainIfNeeded({ first, outcome, ...checked }: Checked, request: Request): Promise<Explanation | undefined> {
-  if (!needsExplaining(outcome, request)) return undefined;
-  if (request.bounds.signal.aborted) return interruptedExplanation(outcome);
-  if (!request.args.explain) return { ...explain(outcome.run, outcome.trace), outOfBudget: SKIPPED };
+/** Under a debugger, the user studies this very run. */
+async function isToBeShrunk({ run, trace, completed, work = 0 }: CaseOutcome, { args, debugging }: Request): Promise<boolean> {
+  if (!args.explain || debugging !== undefined || !completed || trace.length === 0) return false;
+  return (await import('../../campaigns/explain/smaller-case.js')).mayShrink(run, work);
+}
+
+export interface Explained {
+  /** Of the seed's own run. Beside a smaller one, it is made only for JSON and --fault-effects. */
+  readonly explanation?: Explanation;
+  readonly smaller?: SmallerReport | undefined;
+}
+
+export async function explainIfNeeded({ first, outcome, ...checked }: Checked, request: Request): Promise<Explained> {
+  const { args, bounds, early } = request;
+  if (!needsExplaining(outcome, request)) return {};
+  if (bounds.signal.aborted) return { explanation: interruptedExplanation(outcome) };
+  if (!args.explain) return { explanation: { ...explain(outcome.run, outcome.trace), outOfBudget: SKIPPED } };
   // A run that only the determinism check fails has no explainer yet.
   const explainer = checked.explainer ?? (await explainerOf(first, request));
-  request.early.doing(outcome.run.verdict === 'pass' ? 'trying the run without each fault' : 'explaining the failure');
-  return (await unlessInterrupted(explainer.explain(outcome), request.bounds.signal)) ?? interruptedExplanation(outcome);
+  const smaller =
+    checked.shrinks && outcome.run.verdict !== 'nondeterminism'
+      ? await unlessInterrupted((await import('./smaller.js')).explainSmaller(outcome.run, first, explainer, request), bounds.signal)
+      : undefined;
+  if (smaller !== undefined && !args.json && !args['fault-effects']) return { smaller };
+  early.doing(outcome.run.verdict === 'pass' ? 'trying the run without each fault' : 'explaining the failure');
+  const onlyFaults = smaller && (smaller.explanation.neededFaults?.labels ?? []);
+  const explanation = await unlessInterrupted(explainer.explainOne(outcome, { onlyFaults }), bounds.signal);
+  return { explanation: explanation ?? interruptedExplanation(outcome), smaller };
 }
 
 const needsExplaining = ({ run }: CaseOutcome, { args }: Request): boolean => run.verdict !== 'pass' || args['fault-effects'];

@@ -2,7 +2,8 @@
 import { jsonDocument } from '../../../reports/json-document.js';
 import type { RunReportInput } from '../../../reports/reporter.js';
 import type { TerminalOptions } from '../../../reports/terminal.js';
-import { type Necessity, NECESSITY_SEEDS } from '../../campaigns/shrink/necessity.js';
+import { NECESSITY_SEEDS } from '../../campaigns/shrink/case-parts.js';
+import type { Necessity } from '../../campaigns/shrink/parts-table.js';
 import type { Shrunk } from '../../campaigns/shrink/shrinking.js';
 import { shrunkText } from '../../campaigns/shrink/shrunk-text.js';
 import { caseCode } from '../../cases/case-code.js';
@@ -52,7 +53,7 @@ export async function report(result: Result, { args, path, project, scenario, ea
   const input = { ...outcome, explanation, ...(showsDetails(args) ? await specStateOf(outcome, project.catalogue) : {}), reproduce };
   const { html: page } = args;
   const withoutPage =
-    page === undefined ? undefined : await errorOf(writeFailurePage(page, { outcome, explanation, caseKind: 'shrunk' }, project));
+    page === undefined ? undefined : await errorOf(writeFailurePage(page, { outcome, explanation, caseKind: 'shrunk', fromSeed: shrunk.fromSeed }, project));
   const ofPage = page === undefined || withoutPage !== undefined ? '' : pageText(page);
   early.end();
   if (args.json) printJson(documentOf(shrunk, rows, input, path));
@@ -62,7 +63,7 @@ export async function report(result: Result, { args, path, project, scenario, ea
 }
 
 function documentOf(shrunk: Shrunk, rows: readonly Necessity[], input: RunReportInput, path: string): string {
-  const { fromSeed, from, to, runs, cutShort } = shrunk;
+  const { fromSeed, from, to, runs, cutShort, patienceMicros } = shrunk;
   const necessity = rows.map(({ kind, what, verdict, failsAlike, failing }) => ({
     kind,
     what,
@@ -82,6 +83,7 @@ function documentOf(shrunk: Shrunk, rows: readonly Necessity[], input: RunReport
     minimal: cutShort === undefined,
     cutShort: cutShort ?? null,
     necessity,
+    patienceMicros,
     saved: path,
     reproduce: input.reproduce,
     case: shrunk.case,

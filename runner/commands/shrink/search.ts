@@ -5,7 +5,7 @@ import { counted, grouped } from '../../../reports/text.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { explainRun, whenBudget } from '../../campaigns/explain/explain-run.js';
 import { deadlineAt, OutOfTime } from '../../campaigns/shrink/deadline.js';
-import { necessities, type Necessity } from '../../campaigns/shrink/necessity.js';
+import { necessities, type Necessity } from '../../campaigns/shrink/parts-table.js';
 import { shrink } from '../../campaigns/shrink/shrink.js';
 import type { Shrunk, Sizes } from '../../campaigns/shrink/shrinking.js';
 import { printError } from '../../output/print.js';
@@ -50,6 +50,7 @@ export function findSmallest({ first, reportMs }: Failed, request: Request, pool
   early.doing('shrinking');
   return shrink(run, verdictOf(first.run), {
     pool: pool.until(deadlineAt(budgetMs - reportMs)),
+    confirm: (smallest) => pool.judge(smallest),
     scenario,
     faults: project.catalogue.faults,
     bounds: { runs: runsMax },

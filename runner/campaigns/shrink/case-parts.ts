@@ -1,56 +1,16 @@
-/** Shows for each part of a case whether the case still fails without it, with its own seed and with others. */
+/** The parts that can be left out of a case, and the same case with other seeds. */
 import { clockTime, describeNetwork, describeStrategy, duration, fieldsOf, timeOfDay } from '../../../reports/text.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import type { Case, Operation, Seed } from '../../../src/core/run.js';
 import { isOfSimulation } from '../../../src/core/scenario-mode.js';
-import { canonical } from '../../../src/core/trace.js';
 import { ABSENCES } from '../../../src/core/absence-kinds.js';
-import type { CasePool } from '../../runs/case-pool.js';
-import { type CaseVerdict, checkOf, failsAlike } from '../../runs/case-verdict.js';
 import { isPlainNetwork, PLAIN_QUANTUM_MICROS, plainNetworkOf, withUsualMachines } from '../../cases/plain-world.js';
 import { seedAfter } from '../../cases/seed.js';
-import { isFinal } from './minimiser.js';
-import type { Shrunk } from './shrinking.js';
 import { describeRollout } from '../../../reports/versions-text.js';
-
-/** One part of a case, and the result of the case without it. */
-export interface Necessity {
-  readonly kind: 'everything' | 'bug' | CasePart['kind'];
-  readonly what: string;
-  /** For the terminal, if `what` has numbers that only the simulator can read. */
-  readonly words?: string | undefined;
-  /** Result with the seed of the case. */
-  readonly verdict: CaseVerdict;
-  /** Whether it still fails in the same way. */
-  readonly failsAlike: boolean;
-  /** How many of `NECESSITY_SEEDS` other seeds fail in the same way, by about the same moment; null when the case has too many parts to try them. */
-  readonly failing: number | null;
-}
 
 export const NECESSITY_SEEDS = 20;
 /** With more parts, other seeds are not tried, because they would take too long. */
 export const PARTS_IN_DETAIL_MAX = 20;
-
-/** One row for each part, the known bug included. The first row is the complete case. */
-export async function necessities(shrunk: Shrunk, pool: CasePool, scenario: Scenario): Promise<readonly Necessity[]> {
-  const { case: run, verdict } = shrunk;
-  // The last round of shrinking has run most of these cases.
-  const known = (one: Case): CaseVerdict | undefined => shrunk.verdicts.get(canonical(one));
-  const whole = async (one: Case): Promise<CaseVerdict> => [known(one)].find(isFinal) ?? pool.judge(one);
-  const screened = async (one: Case): Promise<CaseVerdict> => known(one) ?? pool.judgeCandidate(one, verdict.end, checkOf(verdict));
-  const everything = { kind: 'everything', what: 'with everything', without: run } as const;
-  const { bug, ...correct } = run;
-  const bugged = bug === undefined ? [] : [{ kind: 'bug', what: `bug ${bug}`, without: correct } as const];
-  const parts = partsOf(run, scenario);
-  const inDetail = parts.length <= PARTS_IN_DETAIL_MAX;
-  const rows: Necessity[] = [];
-  for (const { without, ...part } of [everything, ...bugged, ...parts]) {
-    const [own, others] = await Promise.all([whole(without), Promise.all((inDetail ? withOtherSeeds(without) : []).map(screened))]);
-    const failing = inDetail ? others.filter((other) => failsAlike(verdict, other)).length : null;
-    rows.push({ ...part, verdict: own, failsAlike: failsAlike(verdict, own), failing });
-  }
-  return rows;
-}
 
 /** The case with each of `NECESSITY_SEEDS` other seeds. */
 export function withOtherSeeds(run: Case): readonly Case[] {
