@@ -16,8 +16,7 @@ const someOf = (names: readonly string[]): string =>
 /** Which faults the failure needs. Undefined when that was not tried. */
 export function faultsSentence(explanation: Explanation): string | undefined {
   const { faultEffects, failsWithoutFaults, neededFaults, neededAbsences } = explanation;
-  if (neededAbsences !== undefined)
-    return `it needs ${listed(neededAbsences.map((kind) => ABSENCES[kind].words))}, but no injected fault`;
+  if (neededAbsences !== undefined) return `it needs ${listed(neededAbsences.map((kind) => ABSENCES[kind].words))}, but no injected fault`;
   if (neededFaults !== undefined && neededFaults.labels.length > 0) return neededSentence(neededFaults);
   if (faultEffects?.length === 0) return 'no fault had an effect before it';
   if (failsWithoutFaults === true) return 'it needs no fault';

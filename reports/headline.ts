@@ -6,7 +6,7 @@ import { printable, printableLines } from './text.js';
 
 const NOT_LINEARIZABLE = 'Violated: linearizability. A client got a result that no order of the operations can explain.';
 
-const firstLine = (text: string): string => printableLines(text).split('\n')[0] ?? '';
+const firstLine = (text: string): string => printableLines(text.trimStart()).split('\n')[0] ?? '';
 
 export function headlineOf({ violations, reason, verdict, assertion, isUnhandledRejection, case: run }: Run): string {
   const [violation] = violations;

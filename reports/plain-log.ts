@@ -21,7 +21,7 @@ const linesOf = (text: string): readonly string[] => printableLines(text.trimEnd
 
 /** What the message of a failed `sim.assert` has after its headline. */
 export const furtherLines = ({ violations: [violation] }: Run): readonly string[] =>
-  violation?.invariant === 'assert' && violation.assertion === undefined ? linesOf(violation.seen).slice(1) : [];
+  violation?.invariant === 'assert' && violation.assertion === undefined ? linesOf(violation.seen.trimStart()).slice(1) : [];
 
 function failureLines(run: Run): readonly string[] {
   const [violation] = run.violations;

@@ -32,6 +32,8 @@ export interface InvariantFigures {
   readonly runsViolated: number;
   /** The first run that exercised it, if a seed repeats one. */
   readonly example?: { readonly scenario: string; readonly seed: Seed };
+  /** The same for the first run that violated it. */
+  readonly violatedBy?: InvariantFigures['example'];
 }
 
 /** The steps that were compared with a spec, and the runs that had any. */

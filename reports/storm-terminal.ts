@@ -33,6 +33,7 @@ const NAMED_MAX = 8;
 const STEPS_MAX = 3;
 const SCENARIOS_MAX = 3;
 const WIDTH = 120;
+const MORE = ['more', '--verbose and --json have all figures'] as const;
 const INTENDED_GAP = "if you meant this, edit the goal in scenarios/ or the fault, and run 'npm run generate -- coverage'";
 
 export function stormTerminal({ colour, verbose = false }: TerminalOptions): StormReporter {
@@ -48,7 +49,7 @@ export function stormTerminal({ colour, verbose = false }: TerminalOptions): Sto
       lines.push(...groups.filter((group) => !isOpen(group)).flatMap(acceptedLines), ...howToAccept(open), ...runningLines(storm));
       const verdict = verdictText(storm, paint);
       lines.push(`${grouped(storm.passed)} of ${counted(storm.seeds, 'run')} passed, ${verdict}`);
-      for (const [name, value] of verbose ? figures(storm, true) : briefFigures(storm)) lines.push(label(name, value));
+      for (const [name, value] of verbose ? figures(storm, true) : [...briefFigures(storm), MORE]) lines.push(label(name, value));
       return `${lines.join('\n')}\n`;
     },
   };
@@ -189,6 +190,8 @@ function figures(storm: StormReport, verbose: boolean): (readonly [string, strin
 /** Figures that a brief report leaves out. */
 const DETAILS: ReadonlySet<string> = new Set([
   'seeds',
+  'steps',
+  'never hit',
   'never varied',
   'never met',
   'never used',
@@ -216,13 +219,11 @@ const KEPT = [
   'faults',
   'scenarios',
   'reached',
-  'steps',
   'checked',
-  'never hit',
 ];
 
 /** One line for each figure. What fails the storm stays whole. */
-function briefFigures(storm: StormReport): (readonly [string, string])[] {
+export function briefFigures(storm: StormReport): (readonly [string, string])[] {
   const groups: { readonly name: string; readonly values: string[] }[] = [];
   for (const [name, value] of figures(storm, false)) {
     if (name === '') groups.at(-1)?.values.push(value);
@@ -234,17 +235,12 @@ function briefFigures(storm: StormReport): (readonly [string, string])[] {
     isCause(name) ? -1 : KEPT.includes(name) ? KEPT.indexOf(name) : KEPT.length;
   const shown = groups.filter(({ name }) => !DETAILS.has(name) || (name === 'seeds' && storm.shard.of > 1));
   const kept = new Set(shown.toSorted((a, b) => rankOf(a) - rankOf(b)).slice(0, BRIEF_LINES_MAX));
-  const lines = shown
+  return shown
     .filter((group) => kept.has(group))
     .flatMap(({ name, values }) => {
       if (isCause(name)) return values.map((value, at) => [at === 0 ? name : '', value] as const);
-      const others = name === 'never hit' ? (storm.steps?.neverHit.length ?? 1) - 1 : 0;
-      if (name === 'cross-check') return [[name, values.join('; ')] as const];
-      return [
-        [name, name === 'never hit' ? `${values[0]}${others === 0 ? '' : `, and ${grouped(others)} more`}` : values.join(' ')] as const,
-      ];
+      return [[name, values.join(name === 'cross-check' ? '; ' : ' ')] as const];
     });
-  return [...lines, ['more', '--verbose and --json have all figures']];
 }
 
 /** @param hasTlc its line then counts the steps */

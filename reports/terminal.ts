@@ -152,7 +152,11 @@ function failureLines(input: RunReportInput, paint: ChalkInstance, verbose: bool
   return [
     ...summaryLines({ ...input, explanation }, paint, verbose),
     ...(verbose
-      ? [...statistics(input, paint), ...(input.smaller ? ['', 'Details of the smaller run:'] : []), ...detailLines(run, trace, explanation, specState)]
+      ? [
+          ...statistics(input, paint),
+          ...(input.smaller ? ['', 'Details of the smaller run:'] : []),
+          ...detailLines(run, trace, explanation, specState),
+        ]
       : [...checkedLines(input, labels(paint)), '  --verbose also prints the case, the statistics and more events']),
     ...closingLines(input, paint, verbose),
   ];
@@ -303,7 +307,9 @@ function endLines(input: RunReportInput, verbose: boolean): string[] {
     lines.at(-1);
   return [
     ...(traceFile === undefined ? [] : ['', `All events ${smaller === undefined ? '' : "of the seed's run "}are in ${traceFile}`]),
-    ...(shrink === undefined || run.verdict === 'pass' ? [] : ['', `Find ${smaller === undefined ? 'a smaller' : 'the smallest'} case that fails in the same way:`, `  ${shrink}`]),
+    ...(shrink === undefined || run.verdict === 'pass'
+      ? []
+      : ['', `Find ${smaller === undefined ? 'a smaller' : 'the smallest'} case that fails in the same way:`, `  ${shrink}`]),
     ...(stop === undefined
       ? []
       : [

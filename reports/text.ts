@@ -43,8 +43,8 @@ export function plain(value: TraceValue | undefined): string {
   return `{${names.map((name) => `${name}=${plain(value[name])}`).join(' ')}}`;
 }
 
-/** Control characters, line breaks, and characters that change the direction of the text around them. */
-const UNPRINTABLE = /[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu;
+/** Control characters other than a tab, line breaks, and characters that change the direction of the text around them. */
+const UNPRINTABLE = /(?!\t)[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu;
 /** A word that begins a command to the runner of GitHub Actions, which ignores white space before it: `::error::`, `::error file=a::`. */
 const WORKFLOW_COMMAND = /(?<!\S)::(?=[a-z][\w-]*(?:\s.*)?::)/gi;
 /** Commands that CI systems accept anywhere in a line: `##[error]`, `##vso[task.complete]`, `##teamcity[...]`. */

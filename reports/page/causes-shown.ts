@@ -4,12 +4,12 @@ import { type EventTable, isPacket, type PageEvent } from './event-table.js';
 /** A chain of causes can reach back to the start of the run. */
 const STEPS_MAX = 300;
 
-/** The cause of an event, the cause of that, and so on, without packets. At most `count`, the nearest first. */
+/** The cause of an event, the cause of that, and so on, without the packets that have arrived. At most `count`, the nearest first. */
 export function causesOf(events: EventTable, event: PageEvent, count: number): readonly PageEvent[] {
   const found: PageEvent[] = [];
   let cause = events.get(event.cause);
   for (let step = 0; cause !== undefined && found.length < count && step < STEPS_MAX; step++) {
-    if (!isPacket(cause)) found.push(cause);
+    if (!isPacket(cause) || cause.type === 'lose') found.push(cause);
     cause = events.get(cause.cause);
   }
   return found;

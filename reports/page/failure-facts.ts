@@ -8,6 +8,7 @@ import { drawSentences } from '../draws.js';
 import type { Explanation } from '../explanation.js';
 import { faultsSentence, turningEvent, turningSentence } from '../explanation-text.js';
 import { hasFired } from '../fault-starts.js';
+import type { FindingWords } from '../races/races-report.js';
 import { assertionIn, seenText, stepText } from '../headline.js';
 import { furtherLines } from '../plain-log.js';
 import { wordsOf } from '../story/happenings.js';
@@ -28,6 +29,14 @@ export interface Failure extends RecordedRun {
   readonly caseKind: 'seed' | 'shrunk' | 'saved';
   /** Of a shrunk case: the seed that has failed. Shrinking may have given the case another one. */
   readonly fromSeed?: Seed | undefined;
+  /** Of its simulation, as the user has written it. Absent for a scenario of Kelpie. */
+  readonly name?: string | undefined;
+  /** Replaces the details of its assertion: the diff as the test runner prints it. */
+  readonly details?: readonly string[] | undefined;
+  /** The page that links to this one, relative to it. */
+  readonly index?: string | undefined;
+  /** What `races` has said about the case. */
+  readonly finding?: FindingWords | undefined;
   readonly origin: Origin;
   /** The working directory. Frames of a stack are shown relative to it. */
   readonly directory: string;
@@ -62,14 +71,16 @@ export function factsOf(failure: Failure): PageFacts {
     (text) => text ?? [],
   );
   const faults = faultsOf(failure, failureMicros);
+  const message = messageOf(failure);
   const workload = workloadHistoryOf(run, trace, () => (failure.overview ?? happeningsOf(run, trace)).faults, explanation.events);
   return {
     hosts: failingHosts(run, trace),
     ...(workload && { workload }),
-    kind: run.assertion !== undefined || violation?.invariant === 'assert' ? 'Failed assertion' : KINDS[run.verdict],
-    headline: headlineOf(run, explanation),
-    message: messageOf(failure),
-    hasDiff: assertionIn(run) !== undefined,
+    kind: kindOf(failure),
+    headline: failure.finding === undefined ? headlineOf(run, explanation) : printable(failure.finding.title),
+    message,
+    diffFrom: assertionIn(run) === undefined ? -1 : message.findIndex((line) => DIFF_HEAD.test(line)),
+    ...(failure.index !== undefined && { index: failure.index }),
     remarks: remarksOf(failure),
     calls: callLines(run, trace)
       .filter(({ isEffect }, nth, all) => !isEffect || nth >= all.length - CALL_EFFECTS_MAX)
@@ -108,10 +119,19 @@ export function factsOf(failure: Failure): PageFacts {
   };
 }
 
-function aboutOf({ run: { scenario, seed, verdict, case: run }, caseKind, fromSeed = seed }: Failure): readonly string[] {
+/** The legends of Node and of Vitest. Jest has none above a diff of one line. */
+const DIFF_HEAD = /^(?:\+ actual - expected|- Expected\b.*)$/;
+
+function kindOf({ run: { verdict, assertion, violations }, finding }: Failure): string {
+  if (finding !== undefined) return finding.level === 'error' ? 'Error' : 'Warning';
+  const isAssertion = assertion !== undefined || violations[0]?.invariant === 'assert';
+  return isAssertion && verdict !== 'nondeterminism' ? 'Failed assertion' : KINDS[verdict];
+}
+
+function aboutOf({ run: { scenario, seed, verdict, case: run }, caseKind, name, fromSeed = seed }: Failure): readonly string[] {
   const ofCase = { seed: `seed ${seed}`, shrunk: `the shrunk case of seed ${fromSeed}`, saved: `a saved case of seed ${seed}` };
   return [
-    `scenario ${scenario}`,
+    name === undefined ? `scenario ${scenario}` : printable(name),
     ofCase[caseKind],
     ...(verdict === 'nondeterminism' ? ['one of two runs that differ'] : []),
     ...(run.bug === undefined ? [] : [`with the known bug ${run.bug}`]),
@@ -122,7 +142,7 @@ function aboutOf({ run: { scenario, seed, verdict, case: run }, caseKind, fromSe
 const FRAME = /^ +at .*(?::\d+\)?|\(.*\))$/;
 
 /** Only frames within the working directory are kept: the others are the simulator's, and would name directories of this machine. */
-function messageOf({ run, directory }: Failure): readonly string[] {
+function messageOf({ run, directory, details = assertionIn(run)?.details }: Failure): readonly string[] {
   const [first = '', ...reason] = (run.reason ?? '').split('\n');
   const roots = [`file://${encodeURI(directory)}/`, `${directory}/`, `${directory}\\`];
   const frames = reason
@@ -133,15 +153,18 @@ function messageOf({ run, directory }: Failure): readonly string[] {
     });
   // A stack repeats the message above its frames.
   const words = reason.filter((line) => !FRAME.test(line) && !first.endsWith(line));
-  const lines = [...(assertionIn(run)?.details ?? [...furtherLines(run), ...new Set(words)]), ...frames];
+  const place = (run.violations[0]?.place?.lines ?? []).map((line) => `    at ${line}`);
+  const lines = [...(details ?? [...furtherLines(run), ...new Set(words)]), ...frames, ...place];
   return lines.map(printable);
 }
 
-function remarksOf({ run: { violations }, trace, explanation }: Failure): readonly Setting[] {
+function remarksOf({ run: { violations }, trace, explanation, finding }: Failure): readonly Setting[] {
   const draws = drawSentences(explanation.story, trace);
   const [first] = violations;
   const others = [...new Set(violations.map(({ invariant }) => invariant))].slice(1);
   return [
+    ...(finding === undefined ? [] : [{ name: 'How', value: printableLines(finding.how) }]),
+    ...(finding?.remedy ? [{ name: 'Usual remedy', value: printable(finding.remedy) }] : []),
     ...(first?.step === undefined ? [] : [{ name: 'Step', value: stepText(first.step) }]),
     ...(others.length === 0 ? [] : [{ name: 'Also violated', value: others.join(', ') }]),
     ...(draws.length === 0 ? [] : [{ name: 'Generated', value: draws.join('\n') }]),
@@ -266,7 +289,10 @@ function settingsOf({ run: { case: run, traceHash }, trace, origin, fromSeed = r
   const hosts = [...new Set(trace.map(({ node }) => node))].filter((host) => host !== '');
   return [
     { name: 'Scenario', value: run.scenario },
-    { name: 'Seed', value: fromSeed === run.seed ? String(run.seed) : `${fromSeed}; the shrunk case takes its randomness from ${run.seed}` },
+    {
+      name: 'Seed',
+      value: fromSeed === run.seed ? String(run.seed) : `${fromSeed}; the shrunk case takes its randomness from ${run.seed}`,
+    },
     ...(run.bug === undefined ? [] : [{ name: 'Known bug', value: run.bug }]),
     ...(hosts.length === 0 ? [] : [{ name: 'Hosts', value: hosts.join(', ') }]),
     ...(operations.length === 0 ? [] : [{ name: 'Workload', value: counted(operations.length, 'planned operation') }]),

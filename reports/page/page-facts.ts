@@ -42,8 +42,10 @@ export interface PageFacts {
   readonly headline: string;
   /** The further lines of its message: a diff, and the stack. */
   readonly message: readonly string[];
-  /** Whether `+` and `-` begin the lines of a diff there. */
-  readonly hasDiff: boolean;
+  /** The line of `message` at which a diff begins, or -1. */
+  readonly diffFrom: number;
+  /** The page of its storm, relative to this one. */
+  readonly index?: string;
   /** Further facts for the head of the page, such as the other violated invariants. */
   readonly remarks: readonly Setting[];
   readonly expected?: string;

@@ -4,7 +4,7 @@ import { withVariables } from '../shell-command.js';
 import { counted, grouped } from '../text.js';
 import { escaped } from './document.js';
 import { Commands, type CommandSetting, type PageCommands } from './page-commands.js';
-import { command, text } from './storm-markup.js';
+import { command, folded, text } from './storm-markup.js';
 
 const SEEDS_MAX = 20;
 
@@ -20,10 +20,14 @@ export interface SavedPage {
 export const inSetting = (line: string, { variables, isPowerShell }: CommandSetting): string =>
   command(withVariables(variables, line, isPowerShell));
 
-function seedsText({ seeds, count }: ListedGroup): string {
-  const shown = seeds.slice(0, SEEDS_MAX);
-  if (shown.length === 0) return `none: ${counted(count, 'guided run')}`;
-  return `${shown.join(', ')}${count > shown.length ? `, and ${grouped(count - shown.length)} more` : ''}`;
+function seedsMarkup({ seeds, count }: ListedGroup): string {
+  if (seeds.length === 0) return text(`none: ${counted(count, 'guided run')}`);
+  const rest = seeds.slice(SEEDS_MAX);
+  const unnamed = count === seeds.length ? '' : `, and ${grouped(count - seeds.length)} more`;
+  if (rest.length === 0) return escaped(seeds.join(', ') + unnamed);
+  return (
+    escaped(seeds.slice(0, SEEDS_MAX).join(', ')) + folded(`and ${grouped(count - SEEDS_MAX)} more`, escaped(rest.join(', ') + unnamed))
+  );
 }
 
 /** The command of a guided run names a file, which moves with the storm. Its page has the same case, and the browser knows where that is. */
@@ -40,7 +44,7 @@ export function cardOf(group: ListedGroup, page: SavedPage | undefined, setting:
     `<a href="${escaped(encodeURI(page.address))}">Open ${page.isShrunk ? 'the shrunk case of ' : ''}seed ${text(String(smallest.seed))}</a>`;
   const rows = {
     Runs: text(`${grouped(count)}, in ${groupScenarios(group)}. The command repeats the shortest.`),
-    Seeds: escaped(seedsText(group)),
+    Seeds: seedsMarkup(group),
     Cause: causeLines(group).map(text).join('<br>'),
   };
   return [

@@ -24,12 +24,12 @@ const moduleOf = ({ spec }: InvariantFigures): string | undefined => spec?.split
 const isExercised = ({ runsExercised }: InvariantFigures): boolean => runsExercised > 0;
 
 function groupsOf({ specs, invariants }: StormChecks): readonly Group[] {
-  const ofSpecs = specs.map(({ module, steps, runs }) => ({
+  const ofSpecs = specs.map(({ module, steps, runs, realValues }) => ({
     title: module,
     note:
       steps === 0
         ? 'no run had a step of this TLA+ spec'
-        : `${grouped(steps)} steps of ${counted(runs, 'run')} were checked against this TLA+ spec`,
+        : `${grouped(steps)} steps of ${counted(runs, 'run')} were checked against ${realValues === undefined ? '' : 'a small model of '}this TLA+ spec`,
     isExercised: steps > 0 || invariants.some((one) => moduleOf(one) === module && isExercised(one)),
     invariants: invariants.filter((one) => moduleOf(one) === module),
   }));
@@ -50,7 +50,8 @@ function resultOf({ runsExercised, runsViolated }: InvariantFigures): string {
 /** @param namesScenarios whether a seed needs its scenario beside it */
 export function checksSection(checks: StormChecks, namesScenarios: boolean): string {
   const rowOf = (invariant: InvariantFigures): readonly string[] => {
-    const { id, statement = '', runsExercised, example } = invariant;
+    const { id, statement = '', runsExercised, runsViolated } = invariant;
+    const example = runsViolated > 0 ? invariant.violatedBy : invariant.example;
     const seed = example === undefined ? '' : `seed ${example.seed}${namesScenarios ? `, ${example.scenario}` : ''}`;
     return [
       `<b>${text(id)}</b> <span class="hint">${text(statement)}</span>`,
@@ -60,7 +61,7 @@ export function checksSection(checks: StormChecks, namesScenarios: boolean): str
     ];
   };
   const tableOf = (some: readonly InvariantFigures[]): string =>
-    table(['Invariant', 'Result', 'Runs that exercised it', 'First such run'], some.map(rowOf));
+    table(['Invariant', 'Result', 'Runs that exercised it', 'First run with this result'], some.map(rowOf));
   const markupOf = ({ title, note, invariants }: Group, isOpen: boolean): string => {
     const figures = [stormInvariantsText({ ...checks, invariants }) ?? '', note].filter((part) => part !== '').join('; ');
     const rows = usedFirst(invariants, isExercised, tableOf, ['invariant', 'that no run exercised']);

@@ -1,4 +1,4 @@
-/** The page of a storm: its verdict, its failures with their own pages, what it has checked least, all its coverage, and what further seeds would add. */
+/** The page of a storm: its verdict, its failures with their own pages, what ran, what it has checked least, and all its coverage. */
 import { isOpen, listedGroups } from '../failure-groups.js';
 import { storedOriginText } from '../origin.js';
 import {
@@ -10,14 +10,15 @@ import {
   type StormReport,
   whyUndecided,
 } from '../storm-report.js';
+import { briefFigures } from '../storm-terminal.js';
 import { stormCrossCheckLines } from '../cross-check.js';
-import { counted, grouped, percent } from '../text.js';
+import { counted, grouped } from '../text.js';
 import { htmlOf } from './document.js';
 import type { PageAssets } from './failure-page.js';
 import { type CommandSetting, settingNotes } from './page-commands.js';
 import { cardOf, inSetting, type SavedPage } from './storm-cards.js';
 import { checksSection, crossCheckSection, leastCheckedSection } from './storm-checks-section.js';
-import { bar, number, section, table, text, usedFirst } from './storm-markup.js';
+import { bar, folded, number, section, table, text, usedFirst } from './storm-markup.js';
 
 export interface StormPageInput {
   readonly storm: StormReport;
@@ -63,18 +64,16 @@ export function stormPage({ storm, pages, setting, assets }: StormPageInput): st
     ...(storm.running === undefined
       ? []
       : [section('Seeds that were running at the end', ...storm.running.map(({ reproduce }) => inSetting(reproduce, setting)))]),
+    `<div class="columns">${section('Totals', totals(storm))}${section('What ran', scenarioTable(storm))}</div>`,
     leastCheckedSection(storm),
     ...(storm.checks === undefined ? [] : [checksSection(storm.checks, storm.scenarios.length > 1)]),
     ...(storm.tlc === undefined ? [] : [crossCheckSection(storm.tlc, setting)]),
-    '<div class="columns">',
-    nextSeed(storm),
     section('What the seeds have shown, from the first to the last', discoveryChart(storm), `<p class="hint">${text(missing(storm))}</p>`),
-    '</div><div class="columns">',
+    '<div class="columns">',
     section('Faults', faultTable(storm)),
     '<div>',
     section('States of the specs that were visited', specTable(storm)),
     section('Coverage goals, with the runs that reached them', goalTable(storm)),
-    section('Scenarios', scenarioTable(storm)),
     '</div></div></div>',
   ];
   return htmlOf({ title: `Storm: ${headline}`, body: body.join('\n'), ...assets });
@@ -87,14 +86,16 @@ const KINDS: Readonly<Record<string, string>> = {
   specStates: 'states of specs',
 };
 
-function nextSeed({ newBehaviourEstimate: { probability, kinds } }: StormReport): string {
-  const rows = Object.entries(kinds).map(([kind, one]) => [text(KINDS[kind] ?? kind), percent(one.probability), number(one.behaviours)]);
-  return section(
-    'The next seed',
-    `<p><strong class="large">${percent(probability)}</strong> is about the probability that one more seed shows something new.</p>`,
-    table(['New', 'Probability', 'Known'], rows),
-  );
+/** The header has the others. */
+const TOTALS: ReadonlySet<string> = new Set(['took', 'faults', 'reached', 'invariants', 'spec steps', 'checked']);
+
+/** As the terminal says them. */
+function totals(storm: StormReport): string {
+  const rows = briefFigures(storm).filter(([name]) => TOTALS.has(name));
+  return `<dl class="totals">${rows.map(([name, value]) => `<dt>${text(name)}</dt><dd>${text(value)}</dd>`).join('')}</dl>`;
 }
+
+const SCENARIOS_MAX = 6;
 
 const CHART = { width: 520, height: 150, left: 8, top: 12, bottom: 18 } as const;
 
@@ -125,14 +126,14 @@ function discoveryChart({ discoveries = {}, seeds }: StormReport): string {
   ].join('');
 }
 
-function missing({ neverReached, inert, coverage }: StormReport): string {
-  const named = [
-    ...(neverReached.length === 0 ? [] : [`${counted(neverReached.length, 'coverage goal')} not reached`]),
-    ...(inert.length === 0 ? [] : [`${counted(inert.length, 'fault')} generated but never fired`]),
-  ];
-  return named.length === 0
-    ? 'Every coverage goal was reached, and every fault that was generated often enough has fired.'
-    : `${named.join(', ')}. Rule: ${coverage.rule}.`;
+function missing({ sometimes, neverReached, faults, inert, coverage }: StormReport): string {
+  const goals = Object.keys(sometimes).length;
+  const fired = faults.filter(({ seedsFired }) => seedsFired > 0).length;
+  return [
+    ...(goals === 0 ? [] : [`The runs reached ${goals - neverReached.length} of ${counted(goals, 'coverage goal')}.`]),
+    fired === 0 ? 'No fault fired.' : `${grouped(fired)} of ${counted(faults.length, 'generated fault')} fired.`,
+    ...(neverReached.length + inert.length === 0 ? [] : [`Rule: ${coverage.rule}.`]),
+  ].join(' ');
 }
 
 function faultTable({ faults, withoutEffect }: StormReport): string {
@@ -161,7 +162,11 @@ function specTable({ spec }: StormReport): string {
 
 function scenarioTable({ scenarios, seeds }: StormReport): string {
   const rows = scenarios.map(({ id, seeds: runs, failed }) => [text(id), bar(runs, seeds), failed === 0 ? '' : number(failed)]);
-  return table(['Scenario', 'Runs', 'Failed'], rows);
+  const head = ['Scenario', 'Runs', 'Failed'];
+  const rest = rows.slice(SCENARIOS_MAX);
+  return (
+    table(head, rows.slice(0, SCENARIOS_MAX)) + (rest.length === 0 ? '' : folded(counted(rest.length, 'more scenario'), table(head, rest)))
+  );
 }
 
 function goalTable({ sometimes, seeds }: StormReport): string {

@@ -140,3 +140,8 @@ export interface RacesReport {
 /** Whether the finding makes the command exit with 1. */
 export const failsSearch = ({ level, accepted }: RaceFinding, failOn: RacesReport['failOn']): boolean =>
   accepted === undefined && (level === 'error' || failOn === 'warning');
+
+/** What a case file keeps of its finding, for the page that `replay` writes. */
+export interface FindingWords extends Pick<RaceFinding, 'level' | 'how' | 'remedy'> {
+  readonly title: string;
+}

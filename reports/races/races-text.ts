@@ -23,7 +23,7 @@ function hanging(head: string, text: string): readonly string[] {
   return lines.map((line, at) => (at === 0 ? head : ' '.repeat(head.length)) + line);
 }
 
-const titleOf = ({ kind, requests }: RaceFinding): string => `${kind} in ${[...new Set(requests)].join(' with ')}`;
+export const titleOf = ({ kind, requests }: RaceFinding): string => `${kind} in ${[...new Set(requests)].join(' with ')}`;
 
 /** What a reader copies stays on one line. */
 const toCopy = (head: string, text: string): readonly string[] =>
@@ -38,7 +38,7 @@ const CONDITIONS = [
 
 const literal = (entry: unknown): string => (typeof entry === 'string' ? `'${entry.replace(/['\\]/g, '\\$&')}'` : JSON.stringify(entry));
 
-function declarationLines(finding: RaceFinding): readonly string[] {
+export function declarationLines(finding: RaceFinding): readonly string[] {
   const needed = CONDITIONS.filter(([option]) => finding[option] !== undefined);
   const line = needed.map(([option]) => `${option}: [${finding[option]?.map(literal).join(', ')}]`).join(', ');
   return line === '' ? [] : toCopy(`  If ${needed.map(([, when]) => when).join(' and ')}, add to the description: `, printable(line));

@@ -19,6 +19,7 @@ import {
   patternOf,
   wordsOf,
 } from './happenings.js';
+import { type Endless, endlessWork, eventsOf } from './endless.js';
 import { barsOf, type InFlight, inFlightAt, partsOf, type Transaction } from './in-flight.js';
 import { Nearest } from './nearest.js';
 import { latestSteps } from './one-process.js';
@@ -68,8 +69,6 @@ export class Selection {
   readonly bars: readonly Transaction[];
   readonly failure: Happening | undefined;
   readonly hits: readonly Hit[];
-  /** Kills and pauses that the failure does not need. Their consequences would be riddles without them. */
-  readonly needless: readonly Happening[];
   /** The data that the failure concerns. */
   readonly data: readonly string[];
   readonly races: readonly Race[];
@@ -81,6 +80,7 @@ export class Selection {
   readonly witnesses: readonly Operation[];
   /** Only of a run with subjects that did not converge. */
   readonly unfinished: readonly Unfinished[];
+  readonly endless: readonly Endless[];
   readonly nearest: Nearest;
   /** Messages that contain an id of the failure beyond what their line shows. */
   readonly hiddenIds = new Map<Happening, string>();
@@ -106,11 +106,12 @@ export class Selection {
     this.trail = trail;
     this.witnesses = this.trail === undefined ? witnessesOf(violation, operations) : [...this.trail.updates, ...this.trail.reads];
     const isGuessing = !hasSubjects && this.trail === undefined;
-    const others = this.#all.filter((one) => one.kind === 'strike' && !this.hits.some(({ strike }) => strike === one));
-    this.needless = known.needed === undefined || this.hits.length === 0 || !isGuessing ? [] : distinct(others, 'first').slice(-LATEST_MAX);
-    const observation = isGuessing ? this.#observation() : undefined;
+    const checked = (this.failure?.event.observed?.checked ?? []).filter((name) => !CATALOGUE.test(name));
+    const nearest = isGuessing ? this.#observation() : undefined;
+    // The write that happens to precede a check says nothing about what that has read.
+    const observation = checked.length > 0 && nearest?.kind === 'access' && nearest.writes.length > 0 ? undefined : nearest;
     const message = violation?.seen ?? run.reason ?? '';
-    this.data = isGuessing ? this.#data(observation, message) : [];
+    this.data = isGuessing ? this.#data(checked, observation, message) : [];
     this.races = this.loops === undefined ? this.data.flatMap((data) => racesOn(data, this.#all)) : [];
 
     const step = this.#all.findLast(({ event }) => event.meaning?.traits.includes('begins-step') === true);
@@ -123,21 +124,26 @@ export class Selection {
     this.#weigh(distinct(crashes, 'last').slice(-LATEST_MAX), WEIGHT.crash);
     this.#weigh(this.#changesOfVersion(trace).slice(-STRIKES_MAX), WEIGHT.crash);
     for (const operation of this.witnesses) this.#weighOperation(operation);
-    this.unfinished = hasSubjects && violation === undefined && run.pending.length > 0 ? unfinishedWork(run, trace) : [];
+    const isUnfinished = hasSubjects && violation === undefined && run.pending.length > 0;
+    this.unfinished = isUnfinished ? unfinishedWork(run, trace) : [];
+    this.endless = isUnfinished ? endlessWork(trace) : [];
+    this.#weigh(
+      this.endless.flatMap(eventsOf).map((event) => happenings.of(event)),
+      WEIGHT.progress,
+    );
     if (hasSubjects) new Subjects(run, trace, this.unfinished, step?.index).weigh(this.weights, happenings);
     else this.#weigh(this.#working().slice(-RELATED_MAX), WEIGHT.related);
     if (this.trail !== undefined) weighTrail(this.trail, this.weights, this.#all, run.faults);
     if (!isGuessing) return;
     this.#weigh([observation], this.witnesses.length === 0 ? WEIGHT.observation : WEIGHT.context);
     for (const hit of this.hits) this.#weighInterrupted(hit);
-    this.#weigh(this.needless, WEIGHT.error);
     this.#weighNamed(message);
     this.#weighRaces();
     this.#weighData();
     this.#weighTrouble();
     const steps = happenings.steps.filter(({ index }) => index <= (this.failure?.index ?? Infinity));
     this.#weigh(latestSteps(steps), this.loops === undefined ? WEIGHT.error - 1 : WEIGHT.context);
-    if (this.mainRaces.length === 0) this.#weigh(this.#working().slice(-LINES.min), WEIGHT.recent);
+    if (this.mainRaces.length === 0) this.#weigh(distinct(this.#working().slice(-LINES.min), 'last'), WEIGHT.recent);
   }
 
   /** In the order of the run. */
@@ -243,7 +249,7 @@ export class Selection {
     return request;
   }
 
-  #data(observation: Happening | undefined, message: string): readonly string[] {
+  #data(checked: readonly string[], observation: Happening | undefined, message: string): readonly string[] {
     const touched = new Set(this.#all.flatMap(dataOf));
     const words = wordsOf(message);
     const named = [...touched].filter((name) => !name.startsWith('URL') && words.has(name.replace(/^(?:file [^:]*:(?:app\/)?|\S+ )/, '')));
@@ -253,10 +259,12 @@ export class Selection {
       ...unsynced,
     ]);
     const written = interrupted.flatMap(({ writes }) => writes);
-    // A check that follows a write has read its data unseen, as with `db.query`. Any write of that request may be the one that it means.
-    const request = observation?.kind === 'access' && observation.writes.length > 0 ? observation.within : undefined;
-    const alongside = request === undefined ? [] : partsOf(request, this.#all).flatMap(({ writes }) => writes);
-    const all = [...(observation === undefined ? [] : dataOf(observation)), ...named, ...written, ...alongside];
+    const all = [
+      ...checked.filter((name) => touched.has(name)),
+      ...(observation === undefined ? [] : dataOf(observation)),
+      ...named,
+      ...written,
+    ];
     return [...new Set(all)].filter((name) => !CATALOGUE.test(name) && !name.startsWith('names ')).slice(0, DATA_MAX);
   }
 

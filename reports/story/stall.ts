@@ -1,8 +1,8 @@
 /** For a run that got stuck: who waits for what and since when, and the last progress. */
-import { isAbandoned } from '../../src/core/observed.js';
+import { isAbandoned, isUsualWait } from '../../src/core/observed.js';
 import type { Micros } from '../../src/core/ports.js';
 import { type Run } from '../../src/core/run.js';
-import { roughly } from '../../src/core/trace.js';
+import { roughly, type TraceEvent } from '../../src/core/trace.js';
 import { counted } from '../text.js';
 import { fieldOf, type Happening, type Happenings, hostIn, isTrouble, patternOf, requestText } from './happenings.js';
 import type { Transaction } from './in-flight.js';
@@ -97,6 +97,17 @@ function orphansOf(all: readonly Happening[], bars: readonly Transaction[]): rea
   });
 }
 
+/** Its server is handling it, and took as long for the previous request of the same form. */
+function isHealthyPoll(request: TraceEvent, happenings: Happenings, endMicros: Micros): boolean {
+  const handled = happenings.handledOf(request);
+  if (handled === undefined || handled.response !== undefined) return false;
+  const formOf = (one: Happening): string => patternOf({ ...one, result: undefined });
+  const previous = happenings.all.findLast(
+    (one) => one.response !== undefined && one.host === handled.host && one.peer === handled.peer && formOf(one) === formOf(handled),
+  );
+  return previous?.response !== undefined && isUsualWait(endMicros - handled.at, previous.response.at - previous.at);
+}
+
 const place = (source: string | undefined): string => (source === undefined ? '' : `  (${source})`);
 
 export function waitingOf(happenings: Happenings, bars: readonly Transaction[], loops: Loops, run: Run): readonly string[] {
@@ -105,7 +116,8 @@ export function waitingOf(happenings: Happenings, bars: readonly Transaction[], 
   const since = (at: Micros): string => `since ${(at / 1_000_000).toFixed(4)} s, for ${roughly(endMicros - at)}`;
   const isLong = (at: Micros): boolean => endMicros - at >= Math.min(WAIT_MICROS_MIN, endMicros / 2);
   const waits: { readonly text: string; readonly source: string | undefined }[] = [];
-  for (const request of [...unanswered.values()].filter(({ at }) => isLong(at))) {
+  const polls = [...unanswered.values()].filter((request) => isHealthyPoll(request, happenings, endMicros));
+  for (const request of [...unanswered.values()].filter((one) => isLong(one.at) && !polls.includes(one))) {
     const handled = happenings.handledOf(request);
     const state =
       handled === undefined
@@ -136,6 +148,7 @@ export function waitingOf(happenings: Happenings, bars: readonly Transaction[], 
   const awaiting = (trace.at(-1)?.observed?.awaiting ?? []).toSorted((a, b) => Number(a.node === 'test') - Number(b.node === 'test'));
   for (const { node, source, sinceMicros } of awaiting) {
     if (named.has(source) || seen.has(`${node} ${source}`) || !isLong(sinceMicros)) continue;
+    if (polls.some((poll) => sinceMicros >= poll.at && (node === poll.node || node === hostIn(poll, 'to')))) continue;
     seen.add(`${node} ${source}`);
     const sent = all.findLast((one) => one.source === source && one.kind !== 'response' && one.peer === node && one.at >= sinceMicros);
     const what = sent === undefined ? '' : `; it last sent ${sent.host}: ${exchangeOf(sent)}`;

@@ -4,6 +4,7 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { assertionIn } from '../headline.js';
 import { counted } from '../text.js';
 import { dataOf, distinct, doerOf, type Happening, Happenings, hostIn, isTrouble, patternOf, hasStatus5xx, shapeOf } from './happenings.js';
+import { endlessLines } from './endless.js';
 import { EventNotes } from './event-notes.js';
 import { inFlightNotes } from './in-flight.js';
 import { Selection } from './selection.js';
@@ -86,7 +87,6 @@ function linesOf(selection: Selection, run: Run): readonly StoryLine[] {
         : [raceNote(race.data, race.read, race.other, one.within === undefined ? doerOf(one) : nameOf(one.within))]),
       ...selection.nearest.notesOf(one),
       ...(selection.hiddenIds.has(one) ? [`the rest of it contains ${selection.hiddenIds.get(one)}`] : []),
-      ...(selection.needless.includes(one) ? ['the run also fails without this'] : []),
       ...(one === failure ? (trail?.notes() ?? []) : []),
       ...(mayRepeat(one) && repeats(one) > 1 ? [`this happens ${counted(repeats(one), 'time')} in the run`] : []),
       ...(selection.hasSubjects && one.kind === 'other' ? eventNotes.of(one.event, one === failure || witnesses.has(one.index)) : []),
@@ -183,7 +183,7 @@ export function tell(run: Run, trace: readonly TraceEvent[], { needed, passing }
       .map(({ kind, host, from, to, title }) => ({ kind, host, from, to, title })),
     waiting:
       loops === undefined
-        ? [...(run.waiting ?? []), ...selection.unfinished.flatMap(unfinishedLines)]
+        ? [...(run.waiting ?? []), ...selection.unfinished.flatMap(unfinishedLines), ...selection.endless.flatMap(endlessLines)]
         : waitingOf(happenings, bars, loops, run),
     ...(parting === undefined ? {} : { parting }),
   };

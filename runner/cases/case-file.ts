@@ -142,6 +142,7 @@ const CASE_FILE = z.strictObject({
   log: z.array(z.string()).optional(),
   files: z.record(z.string(), z.string()).optional(),
   serverAnswers: z.record(z.string(), z.string()).optional(),
+  finding: z.strictObject({ level: z.enum(['error', 'warning']), title: z.string(), how: z.string(), remedy: z.string() }).optional(),
 });
 
 /** Keeps the file small. A run that differs only after these lines is found by its trace hash. */

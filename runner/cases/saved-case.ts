@@ -1,5 +1,6 @@
 /** Reads a case file for `replay`, `shrink` and `spec trace`, and checks that the case can run. */
 import { UsageError } from '../../src/core/usage-error.js';
+import { shellCommand } from '../../reports/shell-command.js';
 import { isModulePath } from './bundle.js';
 import { checkCase } from './case-check.js';
 import type { CaseFile } from './case.js';
@@ -45,7 +46,7 @@ async function projectOfCase(path: string, file: CaseFile): Promise<Project> {
   // A test saves its own command where `replay` has no module to load.
   if (file.module === undefined && file.reproduce.startsWith('KELPIE_SEED=')) {
     throw new UsageError(
-      `only the test that saved '${path}' can run it, because that test defines the simulation or sets timeoutMs, crashesMax, invariants or specs. Add the file to the test's option keep, or export the simulation with these options from another file and name it by --scenario FILE`,
+      `only the test that saved '${path}' can run it, because that test defines the simulation or sets timeoutMs, crashesMax, invariants or specs. Run that test with KELPIE_CASE=${shellCommand([path])}, add the file to its option keep, or export the simulation with these options from another file and name it by --scenario FILE`,
     );
   }
   if (file.module === undefined) return openProject([DEFAULT_SCENARIO]);

@@ -6,7 +6,9 @@ import { EXIT } from '../../src/core/run.js';
 import { EXIT_OF_VERDICT } from '../campaigns/races/report-of.js';
 import { writeReport } from '../campaigns/races/reporting.js';
 import { printJson, printText } from '../output/print.js';
+import { writeRacesPages } from '../pages/races-files.js';
 import type { Command } from './command.js';
+import { pageText } from './flags.js';
 import { interruptible } from '../signals/interrupt.js';
 import { RACES_FLAGS, RACES_HELP, type RacesArguments } from './races/flags.js';
 import { open, type Opened } from './races/open.js';
@@ -50,5 +52,9 @@ async function printAndWrite(report: RacesReport, { args, reporting, out }: Open
   if (args.json) printJson(jsonDocument(report));
   else printText(summaryText(report) + lastLine);
   await reporting.writes.attempt(writeReport(out, report));
+  const writingPages = writeRacesPages(out, report).then((index) => {
+    if (index !== undefined && !args.json && report.findings.length > 0) printText(pageText(index));
+  });
+  await reporting.writes.attempt(writingPages);
   reporting.writes.throwFirst();
 }

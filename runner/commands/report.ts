@@ -14,12 +14,13 @@ import { COLOUR_FLAG, JSON_FLAG, STORM_VERBOSE_FLAG, once, wantsColour } from '.
 import { guidedCommandOf } from '../campaigns/guided/guided-failures.js';
 import { runCommandOf } from '../campaigns/storm/plan.js';
 import { readAcceptance } from '../campaigns/storm/causes/acceptance.js';
+import { Store } from '../campaigns/storm/store.js';
 import { readStorms } from '../campaigns/storm/stored-storm.js';
 import { exitCodeOf } from '../campaigns/storm/tally.js';
 import { writeReports } from '../campaigns/storm/write-reports.js';
 import { printError, printJson, printText } from '../output/print.js';
 import { printableStorm } from '../output/printable-reporters.js';
-import { writeStormPage } from '../pages/storm-file.js';
+import { stormSetting, writeStormPage } from '../pages/storm-file.js';
 import type { Command, Help } from './command.js';
 import { LaterErrors } from '../files/later-errors.js';
 import { withObjections } from '../stored/storm.js';
@@ -122,7 +123,8 @@ async function report({ folders, out, scenario, json, color, verbose }: ReportAr
   const folder = out ?? (folders.length === 1 ? folders[0] : undefined);
   if (folder !== undefined) {
     await writeReports(folder, document);
-    await writeStormPage(folder, document, project);
+    const { setting = await stormSetting(plan.scenarios, project) } = await Store.headerIn(folders[0] ?? folder);
+    await writeStormPage(folder, document, { project, setting, sources: folders });
   }
   return exitCodeOf(document);
 }

@@ -8,6 +8,7 @@ import { failurePage, type PageAssets } from '../../reports/page/failure-page.js
 import type { PageCommands } from '../../reports/page/page-commands.js';
 import { flagWords } from '../../reports/shell-command.js';
 import type { Scenario } from '../../src/core/scenario.js';
+import { isOfSimulation } from '../../src/core/scenario-mode.js';
 import { caseFileText } from '../cases/case-file.js';
 import { moduleFor, moduleWordsOf, slashed } from '../cases/case-module.js';
 import type { Project } from '../cases/project.js';
@@ -18,7 +19,7 @@ import { type CaseOutcome, traceUntilHang } from '../runs/run-case.js';
 import { HANG_TIMEOUT_MS } from '../runs/stall.js';
 import { commandSetting, withRelativePaths } from './command-setting.js';
 
-export interface ExplainedRun extends Pick<Failure, 'overview' | 'tlc' | 'caseKind' | 'fromSeed'> {
+export interface ExplainedRun extends Pick<Failure, 'overview' | 'tlc' | 'caseKind' | 'fromSeed' | 'details' | 'index' | 'finding'> {
   readonly outcome: Pick<CaseOutcome, 'run' | 'trace'>;
   /** Made from the run when absent. */
   readonly explanation?: Explanation | undefined;
@@ -61,7 +62,7 @@ export async function writeFailurePage(path: string, explained: ExplainedRun, pr
     ],
   };
   const scenario = project.catalogue.scenarios.find(({ id }) => id === run.scenario);
-  await writePage(path, explained, { trace, commands, module, knobs: scenario?.knobs });
+  await writePage(path, explained, { trace, commands, module, scenario });
 }
 
 interface PageParts {
@@ -70,26 +71,24 @@ interface PageParts {
   readonly commands: Omit<PageCommands, 'path'>;
   /** The module from which `replay` can load the simulation. */
   readonly module: string | undefined;
-  readonly knobs: Scenario['knobs'];
+  readonly scenario: Pick<Scenario, 'knobs' | 'summary'> | undefined;
 }
 
 /** The file is written completely or not at all. Throws UsageError. */
-export async function writePage(path: string, explained: ExplainedRun, { trace, commands, module, knobs = {} }: PageParts): Promise<void> {
-  const { outcome, explanation, overview, tlc, caseKind, fromSeed } = explained;
+export async function writePage(path: string, explained: ExplainedRun, { trace, commands, module, scenario }: PageParts): Promise<void> {
+  const { outcome, explanation, reproduce: _ofSeed, shrink: _shrinksSeed, ...shown } = explained;
   const { run } = outcome;
   const failure: Failure = {
     run,
     trace,
-    caseKind,
-    fromSeed,
-    ...(overview && { overview }),
-    ...(tlc && { tlc }),
+    ...shown,
+    name: isOfSimulation(run.case) ? scenario?.summary : undefined,
     // A pass has no story.
     explanation: explanation ?? explain(run, run.verdict === 'pass' ? [] : outcome.trace),
     commands: { ...commands, path: slashed(relative(process.cwd(), path)) },
     origin: currentOrigin(),
     directory: process.cwd(),
-    normalKnobs: Object.fromEntries(Object.entries(knobs).map(([name, { normal }]) => [name, normal])),
+    normalKnobs: Object.fromEntries(Object.entries(scenario?.knobs ?? {}).map(([name, { normal }]) => [name, normal])),
   };
   // Paths start at the working directory, so that they name no directory in which the page happens to lie.
   const modules = moduleFor('page.html', { moduleOf: () => module }, run.scenario);
@@ -101,6 +100,7 @@ export async function writePage(path: string, explained: ExplainedRun, { trace, 
     ...modules,
     files,
     serverAnswers,
+    finding: shown.finding,
   };
   await writeResult(path, 'page', failurePage(failure, caseFileText(saved), await pageAssets()));
 }

@@ -1,10 +1,11 @@
 /** A short result of a case, sufficient to decide whether two cases fail in the same way. */
 import { checkIdentity, type FailedCheck, shortDigest } from '../../src/core/failure-identity.js';
+import type { Spelling } from '../../src/core/message-form.js';
 import type { Case, Run } from '../../src/core/run.js';
 import { hostsOf } from '../../src/core/scenario-mode.js';
 import { placeOf } from '../../src/node/places/place.js';
 import type { Expected } from '../cases/expected.js';
-import type { Horizon, Moment } from './horizon.js';
+import type { Horizon, Moment, Stall } from './horizon.js';
 import { haveLikeSignatures, signatureOf } from './signature.js';
 
 export interface CaseVerdict extends Expected {
@@ -19,8 +20,8 @@ export interface CaseVerdict extends Expected {
   readonly work?: number | undefined;
   /** A horizon has ended the run before any failure. It counts as a pass, but might have failed later. */
   readonly isCut?: true;
-  /** It was cut because it had not converged within `Moment.patienceMicros`. */
-  readonly isStalled?: true;
+  /** See `Moment.patience`. */
+  readonly stall?: Stall;
   /** A digest of what the failure says, with its values. Absent for a pass. */
   readonly wording?: string;
   /** Only one check has judged the run, so another one might have failed first. `effects` says nothing then. */
@@ -63,10 +64,11 @@ const wordingOf = ({ violations: [first], reason = '' }: FailedRun): string =>
   shortDigest(first === undefined ? reason.split('\n    at ', 1) : [first.expected, first.seen]);
 
 /** The verdict of a run that had this horizon, if any. */
-export const verdictWithin = (verdict: CaseVerdict, horizon: Horizon | undefined): CaseVerdict =>
-  horizon?.isPassed === true
-    ? { ...verdict, verdict: 'pass', invariant: null, signature: 'pass', isCut: true, ...(horizon.isStalled && { isStalled: true }) }
-    : verdict;
+export function verdictWithin(verdict: CaseVerdict, horizon: Horizon | undefined): CaseVerdict {
+  const stall = horizon?.stallOf(verdict.verdict);
+  const cut = { verdict: 'pass', invariant: null, signature: 'pass', isCut: true } as const;
+  return { ...verdict, ...(horizon?.isPassed === true && cut), ...(stall && { stall }) };
+}
 
 /** Without a violation, the verdict is the check. */
 export function failedCheckOf({ verdict, violations: [first], reason = '', thrown, case: run }: FailedRun): FailedCheck {
@@ -82,10 +84,10 @@ export const checkOf = ({ verdict, invariant }: CaseVerdict): string => (verdict
 const UNNAMED: readonly string[] = ['assert', 'crash', 'unknown'];
 
 /** Undefined for a pass, and if only its message says what has failed, as for an error with none of the user's code on its stack. */
-export function identityOf(run: FailedRun): string | undefined {
+export function identityOf(run: FailedRun, spelling?: Spelling): string | undefined {
   const check = failedCheckOf(run);
   if (run.verdict === 'pass' || (UNNAMED.includes(check.invariant) && (check.place ?? check.finding) === undefined)) return undefined;
-  return checkIdentity(check, run.case === undefined ? [] : hostsOf(run.case));
+  return checkIdentity(check, run.case === undefined ? [] : hostsOf(run.case), spelling);
 }
 
 type Failure = Pick<CaseVerdict, 'verdict' | 'invariant' | 'identity' | 'signature'>;

@@ -23,7 +23,7 @@ export function signatureOf({ verdict, violations, reason }: Failure): string {
 
 /** The title of a group of failures: like the signature, as this run reported it. */
 export function messageOf({ verdict, violations: [first], reason = '', assertion }: Failure): string {
-  const [line = ''] = masked(first?.seen ?? assertion?.summary ?? reason).split('\n');
+  const line = gistOf(masked(first?.seen ?? assertion?.summary ?? reason), (first === undefined ? assertion : first.assertion)?.details);
   const where = first === undefined && verdict === 'crash' ? userLine(reason) : undefined;
   return (
     `${first?.invariant ?? (assertion === undefined ? verdict : 'assert')}${line === '' ? '' : `: ${line}`}`.slice(0, MESSAGE_LENGTH_MAX) +
@@ -31,6 +31,15 @@ export function messageOf({ verdict, violations: [first], reason = '', assertion
     (first === undefined ? '' : expectation(first)) +
     (first?.step === undefined ? '' : `; in the step '${first.step.name}' of ${first.step.drill}`)
   );
+}
+
+/** The first line with text. One that ends with a colon only announces the values, so those follow. */
+function gistOf(message: string, details?: readonly string[]): string {
+  const [line = '', ...rest] = message.split('\n').filter((one) => one.trim() !== '');
+  if (!line.trimEnd().endsWith(':')) return line;
+  const further = details?.map((one) => masked(one)) ?? rest.filter((one) => !/^ +at /.test(one));
+  const changed = further.filter((one) => /^[+-] /.test(one) && !/^\+ actual - expected$/.test(one));
+  return [line, ...(changed.length > 0 ? changed : further)].join(' ').replace(/\s+/g, ' ').trim();
 }
 
 /** What was seen, as "it has 4", may say nothing by itself. The finding of a history does, and a check's name says what it states. */
@@ -63,7 +72,7 @@ export function haveLikeSignatures(check: string, ...signatures: [string, string
     const [shorter = '', longer = ''] = signatures.map((one) => one.replace(/:\d+$/, '')).sort((a, b) => a.length - b.length);
     return longer === shorter || longer.startsWith(`${shorter}${THROWN_AT}`);
   }
-  const [words = [], others = []] = signatures.map((one) => [...new Set(one.match(/\p{L}+/gu)?.slice(1))]);
+  const [words = [], others = []] = signatures.map((one) => [...new Set(one.match(/[\p{L}\p{M}]+/gu)?.slice(1))]);
   if (words.length === 0 || others.length === 0) return words.length === others.length;
   return 2 * words.filter((word) => others.includes(word)).length >= Math.min(words.length, others.length);
 }

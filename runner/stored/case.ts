@@ -1,5 +1,6 @@
 /** Case files. Those of 0.1.0 to 0.10.0 all have `version: 1`, so this goes by their fields and their origin. */
 import { HASH_VERSION } from '../../src/core/trace.js';
+import { OTHER_SPELLING } from './accepted.js';
 import { type Fields, fieldsOf, ofEach, ofObject, releaseOf, upgrading, without } from './fields.js';
 import { upgradedInvariant, upgradedOperation } from './kelpie.js';
 import { upgradedPlan } from './races-plan.js';
@@ -37,8 +38,9 @@ function withAnswerKey(run: Fields, stored: Fields): Fields {
 
 /** An identity is a digest, which cannot be converted. Without one, a failure is compared by its check and its signature. */
 function upgradedExpected(expected: Fields, file: Fields, isOfKelpie: boolean): Fields {
-  // 0.7.0 left the words of a message out of it, and 0.9.0 the step of a drill.
-  const hasOtherIdentity = releaseOf(file['origin']) === 7 || isOfKelpie;
+  // 0.7.0 left the words of a message out of it, 0.9.0 the step of a drill, and 0.11.0 the marks of letters.
+  const release = releaseOf(file['origin']);
+  const hasOtherIdentity = release === 7 || isOfKelpie || (release < 12 && OTHER_SPELLING.test(String(expected['signature'])));
   const hasOtherHash = (fieldsOf(file['case'])['hashVersion'] ?? 1) === 1;
   return upgrading(hasOtherIdentity ? without(expected, 'identity') : expected, {
     ...(isOfKelpie && { invariant: upgradedInvariant }),

@@ -87,6 +87,8 @@ const FAILURES_MAX = 8;
 const SHRINK_WORK = 10 * WORK_PER_SECOND;
 /** For programs that compute much more than their work shows, and for very slow machines. */
 const SHRINK_MS_MAX = 30_000;
+/** Tries to record a failure that does not repeat. */
+const RECORDINGS_MAX = 3;
 const SLOW_RUN_MS = 100;
 const SPOILING: readonly Run['verdict'][] = ['hang', 'nondeterminism'];
 
@@ -355,7 +357,8 @@ async function failureOf(
   const second = await runHere(first.case, { scenario, faults: allFaults, record: !passed, forTlc: passed ? () => {} : undefined });
   if (differenceOf(first, second.run) !== undefined) {
     const isHarmless = passed && second.run.verdict === 'pass' && shared !== undefined;
-    if (!isHarmless) return { ...nondeterministic(first, second.run, shared), trace: second.trace, shrunk: undefined };
+    if (!isHarmless)
+      return { ...nondeterministic(first, second.run, shared), ...(await failingOne(first, second, scenario)), shrunk: undefined };
     onCaveat?.(passedTwice(shared), 1);
   }
   if (passed) return undefined;
@@ -364,6 +367,17 @@ async function failureOf(
   const smallest = await runHere(shrunk.case, { scenario, faults: allFaults, record: true });
   if (smallest.run.verdict === 'pass') return { ...nondeterministic(first, smallest.run, shared), trace: second.trace, shrunk: undefined };
   return { ...(await explained(smallest, scenario)), shrunk };
+}
+
+/** Of two runs that differ, a story belongs to one that fails. If no further run fails and is recorded, there is none. */
+async function failingOne(first: Run, second: Simulated, scenario: Scenario): Promise<Pick<SeedFailure, 'trace' | 'unrepeated'>> {
+  const failed = [first, second.run].find(({ verdict }) => verdict !== 'pass');
+  if (failed === undefined) return { trace: second.trace };
+  for (let tries = 0, shown = second; ; tries++) {
+    if (shown.trace.length > 0 && failsAlike(verdictOf(failed), verdictOf(shown.run))) return { trace: shown.trace, unrepeated: shown.run };
+    if (tries === RECORDINGS_MAX || shown.run.verdict === 'hang') return { trace: [] };
+    shown = await runHere(first.case, { scenario, faults: allFaults, record: true });
+  }
 }
 
 async function explained({ run, trace }: Simulated, scenario: Scenario): Promise<Pick<SeedFailure, 'run' | 'trace' | 'explanation'>> {

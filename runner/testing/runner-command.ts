@@ -3,6 +3,7 @@ import { relative } from 'node:path';
 import { pathWord, powerShellCommand, shellCommand } from '../../reports/shell-command.js';
 import type { Seed } from '../../src/core/run.js';
 import { isPowerShell } from '../output/shell.js';
+import { configFlags, runnersCommandLine } from './runner-flags.js';
 
 /** Vitest joins the names of suites and tests with a space when it filters, and with ` > ` when it prints. */
 const SEPARATOR = ' (> )?';
@@ -22,11 +23,13 @@ function loaderFlags(): readonly string[] {
   return [...new Set(flags)];
 }
 
+const vitestWords = (): readonly string[] => ['npx', 'vitest', 'run', ...configFlags(runnersCommandLine())];
+
 /** The words that start the test runner of this process. */
 export function runnerWords(): readonly string[] {
   const { env, argv } = process;
   if (env['JEST_WORKER_ID'] !== undefined) return ['NODE_OPTIONS=--experimental-vm-modules', 'npx', 'jest'];
-  if (env['VITEST'] !== undefined) return ['npx', 'vitest', 'run'];
+  if (env['VITEST'] !== undefined) return vitestWords();
   if (env['NODE_TEST_CONTEXT'] !== undefined) return ['node', ...loaderFlags(), '--test'];
   return /mocha/.test(argv[1] ?? '') ? ['npx', 'mocha'] : ['node', ...loaderFlags()];
 }
@@ -41,5 +44,5 @@ export function commandOf(words: readonly string[], file: string, seed: Seed | u
 /** @param names of the enclosing suites, outermost first, and of the test. */
 export function vitestCommand(file: string, names: readonly string[], seed: Seed | undefined): string {
   // `-t` is a regular expression. If it matches nothing, Vitest skips every test and exits with 0.
-  return commandOf(['npx', 'vitest', 'run'], file, seed, ['-t', `^${names.map(literal).join(SEPARATOR)}$`]);
+  return commandOf(vitestWords(), file, seed, ['-t', `^${names.map(literal).join(SEPARATOR)}$`]);
 }

@@ -2,7 +2,7 @@
 import { mkdir } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { shortDigest } from '../../src/core/failure-identity.js';
-import type { Case } from '../../src/core/run.js';
+import type { Case, Run } from '../../src/core/run.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { exact } from '../../src/core/secrets/exact-text.js';
 import { messageOf } from '../../src/core/values.js';
@@ -12,6 +12,7 @@ import { readCaseFile } from '../cases/case-file.js';
 import { commandSetting } from '../pages/command-setting.js';
 import { replayFlagsOf, writePage } from '../pages/failure-file.js';
 import type { SeedFailure } from './check-seeds.js';
+import { runnersDetails } from './runner-diff.js';
 
 interface FailedTest {
   readonly file: string;
@@ -23,9 +24,16 @@ interface FailedTest {
   readonly ofSeed: string | undefined;
 }
 
+/** Of two runs that differ, the one that has failed. */
+const shownRun = ({ run, unrepeated }: SeedFailure): Run =>
+  unrepeated === undefined
+    ? run
+    : { ...unrepeated, caveats: [{ id: 'unrepeated', text: `That does not repeat: ${run.reason}.` }, ...(unrepeated.caveats ?? [])] };
+
 /** Writes the page, and returns the line that names it. A file that cannot be written does not hide the failure. */
 export async function offerPage(failure: SeedFailure, { file, scenario, module, ofTest, ofSeed }: FailedTest): Promise<string> {
-  const { run, trace, explanation, shrunk, beforeHang = trace } = failure;
+  const { trace, explanation, shrunk, beforeHang = trace } = failure;
+  const run = shownRun(failure);
   // Tests of one name in several files, and several failures of one test, each keep their page.
   const name = `${run.scenario}-${shortDigest([ofTest, run.seed, run.traceHash])}.html`;
   const path = join(projectFolder(dirname(file)), '.kelpie-dst', 'pages', name);
@@ -40,8 +48,8 @@ export async function offerPage(failure: SeedFailure, { file, scenario, module, 
     await mkdir(dirname(path), { recursive: true });
     await writePage(
       path,
-      { outcome: { run, trace }, explanation, caseKind },
-      { trace: beforeHang, commands, module, knobs: scenario.knobs },
+      { outcome: { run, trace }, explanation, caseKind, fromSeed: shrunk?.fromSeed, details: await runnersDetails(run) },
+      { trace: beforeHang, commands, module, scenario },
     );
   } catch (error) {
     return `The page could not be saved: ${messageOf(error)}`;

@@ -34,6 +34,8 @@ export interface CallTracker {
   usedFile?(node: NodeId, operation: string, path: string, outcome: string, mode?: string): void;
   /** The simulation reads what this host has printed. */
   readsOutput?(node: NodeId): void;
+  /** The simulation reads from a server without the network, as with `db.query`. @param names as in `Access`. It is called only for a failure. */
+  readsData?(names: () => readonly string[]): void;
   /** A Redis host reads or changes a key, or finds that it expired this long ago. */
   usesKey(key: string, use: 'read' | 'write' | { readonly expiredMicros: Micros }): void;
   /** A Redis host has run the command of its latest event, or one of the commands of that script or transaction. */

@@ -1,7 +1,7 @@
 /** The identity of a failure: its check, its place in the user's code, and the variable words of its message. Users store it, so it never changes. */
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
-import { messageForm, WORD } from './message-form.js';
+import { ANY_SCRIPT, messageForm, type Spelling, WORD } from './message-form.js';
 import type { Caveat, Violation } from './run.js';
 import { withoutSecrets } from './secrets/known-secrets.js';
 
@@ -15,31 +15,32 @@ export const withoutHosts = (check: string, hosts: readonly string[]): string =>
 
 export type FailedCheck = Pick<Violation, 'invariant' | 'finding' | 'place' | 'seen'>;
 
-const formOf = ({ invariant, seen }: FailedCheck, hosts: readonly string[]): readonly string[] =>
+const formOf = ({ invariant, seen }: FailedCheck, hosts: readonly string[], spelling: Spelling): readonly string[] =>
   messageForm(
     invariant,
     withoutSecrets(seen, () => '0'),
     hosts,
+    spelling,
   );
 
 const identityWith = ({ invariant, finding, place }: FailedCheck, hosts: readonly string[], words: readonly string[]): string =>
   shortDigest([withoutHosts(invariant, hosts), finding, place?.id, words]);
 
 /** By the place alone. The message counts only if none of the code at the place has written it. */
-export const placeIdentity = (check: FailedCheck, hosts: readonly string[]): string =>
-  identityWith(check, hosts, check.place?.isVague === true ? formOf(check, hosts) : []);
+export const placeIdentity = (check: FailedCheck, hosts: readonly string[], spelling = ANY_SCRIPT): string =>
+  identityWith(check, hosts, check.place?.isVague === true ? formOf(check, hosts, spelling) : []);
 
 /** One place may stand for many checks, as in a loop. So the words of a message count, except those that are constant in its code. */
-export function checkIdentity(check: FailedCheck, hosts: readonly string[]): string {
+export function checkIdentity(check: FailedCheck, hosts: readonly string[], spelling = ANY_SCRIPT): string {
   const wording = check.place?.wording;
-  if (wording === undefined) return placeIdentity(check, hosts);
+  if (wording === undefined) return placeIdentity(check, hosts, spelling);
   // An uncaught error has its host and its name before its message.
   const around = check.invariant === 'crash' ? (/^.*? crashed: .*?: /.exec(check.seen)?.[0] ?? '') : '';
-  const constant = new Set(`${wording} ${around}`.match(WORD)?.flatMap((word) => messageForm('assert', word, hosts)));
+  const constant = new Set(`${wording} ${around}`.match(spelling.word)?.flatMap((word) => messageForm('assert', word, hosts, spelling)));
   return identityWith(
     check,
     hosts,
-    formOf(check, hosts).filter((word) => !constant.has(word)),
+    formOf(check, hosts, spelling).filter((word) => !constant.has(word)),
   );
 }
 

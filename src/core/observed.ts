@@ -103,6 +103,8 @@ export interface Observed extends Access {
   readonly interferences?: readonly Interference[];
   /** The host whose output the simulation has read last in that stretch. */
   readonly outputOf?: NodeId;
+  /** On a failed check or a crash: the data that the simulation has read directly in the same step, the latest first. */
+  readonly checked?: readonly string[];
   /** Connections that were closed after this event and before the next one. */
   readonly closings?: readonly Closing[];
   /** On a kill or a pause, where that process waits. On the last event of a run, where all do. */
@@ -116,3 +118,8 @@ export const isLockWait = (type: string): boolean => SESSION_EVENT.exec(type)?.[
 
 /** Whether the event says that a transaction was rolled back because its session has ended. */
 export const isAbandoned = (type: string): boolean => SESSION_EVENT.exec(type)?.[1] === 'abandoned';
+
+const USUAL_WAIT_FACTOR = 1.25;
+
+/** Whether an open request has waited no longer than one like it that got its response, as a long poll does. It explains no stall. */
+export const isUsualWait = (waitedMicros: Micros, answeredMicros = 0): boolean => waitedMicros <= USUAL_WAIT_FACTOR * answeredMicros;

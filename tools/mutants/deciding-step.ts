@@ -1,6 +1,6 @@
 /** Whether the story of a failure shows the step at which a mutant has decided its run. It runs in the thread of the seeds. */
 import { IMPORTANCE, importanceOf } from '../../reports/story/importance.js';
-import { tell } from '../../reports/story/tell.js';
+import type { StoryLine } from '../../reports/story/story.js';
 import type { Run } from '../../src/core/run.js';
 import { canonical, type TraceEvent } from '../../src/core/trace.js';
 
@@ -29,8 +29,7 @@ export function decidingEvents(failing: Recorded, passing: readonly TraceEvent[]
   return new Set([...failing.lastStep, differs]);
 }
 
-export function scoreOf({ run, trace }: Recorded, deciding: ReadonlySet<number>): StoryScore {
-  const { lines } = tell(run, trace).story;
+export function scoreOf({ run, trace }: Recorded, lines: readonly StoryLine[], deciding: ReadonlySet<number>): StoryScore {
   const [violation] = run.violations;
   const end = violation?.event ?? trace.length;
   const last = trace.filter((event) => event.index === end || (event.index < end && importanceOf(event) >= IMPORTANCE.filling));

@@ -6,6 +6,7 @@ import { Worker } from 'node:worker_threads';
 import { YOUNG_MB } from '../../runner/runs/engine-flags.js';
 import { HANG_TIMEOUT_MS } from '../../runner/runs/stall.js';
 import { HEAP_MB_MAX, startWatchdog } from '../../runner/runs/watchdog.js';
+import type { Case } from '../../src/core/run.js';
 import type { StoryScore } from './deciding-step.js';
 
 export interface WorkerSetup {
@@ -25,6 +26,10 @@ export interface SeedOrder {
   readonly executionsMax?: number;
   /** Asks for `SeedResult.story`, with the last of those executions as the deciding one. */
   readonly tells?: boolean;
+  /** Runs in place of the seed's case. */
+  readonly case?: Case | undefined;
+  /** Asks for `SeedResult.smaller`. */
+  readonly shrinks?: boolean;
   /** Loads the modules again first. */
   readonly isFresh?: boolean;
 }
@@ -43,6 +48,8 @@ export interface SeedResult {
   /** Of mutants. Absent if the thread has hung or died. */
   readonly executions?: number;
   readonly story?: StoryScore | undefined;
+  /** The case that the report of `run` would describe, if that is not the seed's own. */
+  readonly smaller?: Case | undefined;
 }
 
 export type RunSeed = (order: SeedOrder) => Promise<SeedResult>;

@@ -1,5 +1,13 @@
 /** The thread that runs seeds of the default storm in an instrumented build. */
 import { parentPort, workerData } from 'node:worker_threads';
+import { explainByReruns } from '../../runner/campaigns/explain/explain-by-reruns.js';
+import { SCENARIO_WORK } from '../../runner/campaigns/explain/explain-run.js';
+import { mayShrink, smallerCase } from '../../runner/campaigns/explain/smaller-case.js';
+import { verdictOf, verdictWithin } from '../../runner/runs/case-verdict.js';
+import { Horizon } from '../../runner/runs/horizon.js';
+import { Budgeted, type Rerunner } from '../../runner/runs/reruns.js';
+import { LimitWatch } from '../../runner/runs/run-limit.js';
+import { startMeasuring } from '../../runner/runs/work.js';
 import { find } from '../../runner/cases/catalogue.js';
 import { draw } from '../../runner/cases/draw.js';
 import { mixOf, scenarioOfSeed } from '../../runner/cases/seed-scenario.js';
@@ -51,7 +59,35 @@ async function recorded(drawn: Case, most: number): Promise<Recorded> {
 async function storyOf(drawn: Case, most: number): Promise<StoryScore | undefined> {
   const { trace } = await recorded(drawn, most - 1);
   const failing = await recorded(drawn, most);
-  return failing.run.verdict === 'pass' ? undefined : scoreOf(failing, decidingEvents(failing, trace));
+  if (failing.run.verdict === 'pass') return undefined;
+  const { story } = await explainByReruns(failing, new Budgeted(rerunnerOf(drawn, most), SCENARIO_WORK));
+  return scoreOf(failing, story?.lines ?? [], decidingEvents(failing, trace));
+}
+
+const rerunnerOf =
+  (run: Case, most: number): Rerunner =>
+  async ({ soonAfter, onlyCheck: _allChecks, ...variation }, record, limit) => {
+    const workOf = startMeasuring();
+    const horizon = soonAfter && new Horizon(soonAfter);
+    const watch = limit && new LimitWatch(limit);
+    const limits = { ...(horizon && { endsAt: horizon.endsAt }), ...(watch && { onProgress: watch.after(undefined) }) };
+    const again = await simulated(run, most, { ...variation, ...limits, record: record === true });
+    const verdict = verdictWithin({ ...verdictOf(again.run), work: workOf(again.run) }, horizon);
+    return { verdict, trace: again.trace, firedAt: again.firedAt, limited: watch?.reached };
+  };
+
+/** As `run` finds it. */
+async function smallerOf(drawn: Case): Promise<Case | undefined> {
+  const workOf = startMeasuring();
+  const { run } = await simulated(drawn, Number.POSITIVE_INFINITY, {});
+  if (!mayShrink(run, workOf(run))) return undefined;
+  const shrunk = await smallerCase(run, {
+    scenario: find('scenario', catalogue.scenarios, run.scenario),
+    faults: catalogue.faults,
+    rerunner: (one) => rerunnerOf(one, Number.POSITIVE_INFINITY),
+    record: (one) => simulated(one, Number.POSITIVE_INFINITY, { record: true }),
+  });
+  return shrunk?.case;
 }
 
 async function runSeed({
@@ -60,14 +96,17 @@ async function runSeed({
   eventsMax,
   executionsMax: most = Number.POSITIVE_INFINITY,
   tells,
+  shrinks,
+  case: given,
 }: SeedOrder): Promise<SeedResult> {
   const begunMs = cpuMs();
   hits.fill(0);
   switchedOn = new Set(mutants);
   const scenario = scenarioOfSeed(seed, mix);
-  const whole = draw(seed, find('scenario', catalogue.scenarios, scenario), { faults: catalogue.faults, profile: 'swarm' });
+  const whole = given ?? draw(seed, find('scenario', catalogue.scenarios, scenario), { faults: catalogue.faults, profile: 'swarm' });
   const drawn = { ...whole, limits: { ...whole.limits, events: Math.min(whole.limits.events, eventsMax) } };
   const story = tells === true ? await storyOf(drawn, most) : undefined;
+  const smaller = shrinks === true ? await smallerOf(drawn) : undefined;
   // A failing run in batches is simulated twice, which would count the executions twice.
   const watching = Number.isFinite(most) ? {} : { batched: true, outlastsViolations: true };
   const { verdict, violations, reason, traceHash, events } = (await simulated(drawn, most, watching)).run;
@@ -82,6 +121,7 @@ async function runSeed({
     events,
     executions,
     story,
+    smaller,
     cpuMs: cpuMs() - begunMs,
     hits: new Uint8Array(hits.map((count) => Math.min(count, HITS_MAX))),
   };

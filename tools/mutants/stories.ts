@@ -1,5 +1,5 @@
 /**
- * The score of stories. A killed mutant is on only for its first executions, and bisection finds a number of them that fails while one less passes.
+ * The score of stories. The failure of a killed mutant is shrunk as `run` shrinks it. The mutant is then on only for its first executions, and bisection finds a number of them that fails while one less passes.
  * That execution decides the run, and the story either shows its step or does not.
  */
 import type { StoryScore } from './deciding-step.js';
@@ -10,9 +10,16 @@ export interface Story extends StoryScore {
   readonly outcome: Outcome;
 }
 
+const RERUNS_MS_MAX = 60_000;
+
 /** Undefined if a run hangs or its thread dies, which leaves no trace to tell. */
-async function scored(order: SeedOrder, run: RunSeed): Promise<StoryScore | undefined> {
-  const whole = await run(order);
+async function scored(ofSeed: SeedOrder, run: RunSeed): Promise<StoryScore | undefined> {
+  const failing = await run(ofSeed);
+  if (failing.failed.length === 0 || failing.executions === undefined) return undefined;
+  const withReruns = { msMax: (ofSeed.msMax ?? 0) + RERUNS_MS_MAX };
+  const { smaller } = await run({ ...ofSeed, ...withReruns, shrinks: true });
+  const order = { ...ofSeed, case: smaller };
+  const whole = smaller === undefined ? failing : await run(order);
   if (whole.failed.length === 0 || whole.executions === undefined) return undefined;
   let [passes, fails] = [0, whole.executions];
   // Most mutants decide their run in one of their first executions.
@@ -22,7 +29,7 @@ async function scored(order: SeedOrder, run: RunSeed): Promise<StoryScore | unde
     if (failed.length > 0) fails = next;
     else passes = next;
   }
-  return (await run({ ...order, executionsMax: fails, tells: true })).story;
+  return (await run({ ...order, ...withReruns, executionsMax: fails, tells: true })).story;
 }
 
 export interface Telling {

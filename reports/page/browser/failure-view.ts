@@ -43,6 +43,8 @@ export class FailureView {
   readonly #levels: ReadonlyMap<Level, HTMLButtonElement>;
   readonly #count = element('span', { class: 'more' });
   readonly #scroller = element('div', { class: 'scroller', tabindex: 0, role: 'group', 'aria-label': 'Diagram' });
+  readonly #earlier = element('div', { class: 'further' });
+  readonly #later = element('div', { class: 'further' });
   readonly #workbench = element('div', { class: 'workbench' });
   readonly #beside: SideBySide | undefined;
   /** Only a run that has passed has one. */
@@ -86,10 +88,12 @@ export class FailureView {
 
   #top(panel: HTMLElement, tools: readonly HTMLElement[]): HTMLElement {
     const link = (name: string, target: HTMLElement): HTMLElement => button({ class: 'link' }, () => target.scrollIntoView(), `${name} ↓`);
+    const { index } = this.#page.facts;
     return element(
       'nav',
       { class: 'top', 'aria-label': 'Page' },
       element('span', {}, element('b', {}, 'kelpie-dst'), ' ', element('bdi', {}, this.#page.facts.about.join(' · '))),
+      index === undefined ? undefined : element('a', { href: index }, 'All failures of the storm'),
       this.#history && link('History', this.#history.root),
       this.#overview && link('Events', this.#workbench),
       link('Faults and settings', panel),
@@ -121,9 +125,11 @@ export class FailureView {
     }).observe(this.#scroller);
   }
 
-  pick(index: number): void {
+  /** @param isJump whether the browser's Back returns to the event before. Steps to a neighbour would fill its history. */
+  pick(index: number, isJump = true): void {
+    const isNew = isJump && index !== this.#picked;
     this.#select(index);
-    this.#writeUrl();
+    this.#writeUrl(isNew);
   }
 
   setLevel(level: Level): void {
@@ -137,7 +143,7 @@ export class FailureView {
   step(by: 1 | -1): void {
     const rows = this.#level === 'everything' ? this.#log.found : this.#rows;
     const next = by === 1 ? rows.find(({ index }) => index > this.#picked) : rows.findLast(({ index }) => index < this.#picked);
-    if (next !== undefined) this.pick(next.index);
+    if (next !== undefined) this.pick(next.index, false);
   }
 
   pickCause(): void {
@@ -167,17 +173,16 @@ export class FailureView {
     const entry = this.#page.entry(Number(state.get('event') || Number.NaN));
     const levels = [...this.#levels.keys()];
     this.#level = levels.find((level) => level === state.get('view')) ?? levels[0] ?? 'everything';
-    this.#log.query = state.get('search') ?? '';
+    this.#log.filters = state;
     this.#picked = entry?.index ?? this.#firstPick();
     this.#draw();
     this.#select(this.#picked);
     if (entry !== undefined) this.#workbench.scrollIntoView();
   }
 
-  #writeUrl(): void {
-    const { query } = this.#log;
-    const state = new URLSearchParams({ event: String(this.#picked), view: this.#level, ...(query !== '' && { search: query }) });
-    history.replaceState(null, '', `#${state}`);
+  #writeUrl(isNew = false): void {
+    const state = new URLSearchParams([['event', String(this.#picked)], ['view', this.#level], ...this.#log.filters]);
+    history[isNew ? 'pushState' : 'replaceState'](null, '', `#${state}`);
   }
 
   #select(index: number): void {
@@ -214,14 +219,26 @@ export class FailureView {
     for (const [level, control] of this.#levels) control.setAttribute('aria-pressed', String(level === this.#level));
     const beside = this.#level === 'beside' ? this.#beside : undefined;
     const shown = beside?.root ?? this.#diagram.root;
-    if (this.#scroller.firstChild !== shown) this.#scroller.replaceChildren(shown);
+    if (this.#earlier.nextSibling !== shown) this.#scroller.replaceChildren(this.#earlier, shown, this.#later);
     this.#rows = this.#rowsOfLevel();
+    this.#markEnds();
     const rows = withRow(this.#rows, this.#page.entry(this.#picked));
     if (beside === undefined) this.#diagram.show(rows, this.#picked);
     else beside.draw(this.#picked);
     this.#strip.draw(rows);
     this.#log.mark(this.#level === 'everything' ? [] : this.#rows);
     this.#count.textContent = beside === undefined ? `${rows.length} of ${counted(this.#page.entries.length, 'event')}` : '';
+  }
+
+  /** `Everything` has only the rows around the selected event, so each end says how many more there are. */
+  #markEnds(): void {
+    const found = this.#level === 'everything' ? this.#log.found : [];
+    const before = Math.max(0, found.indexOf(this.#rows[0] as Row));
+    const after = Math.max(0, found.length - before - this.#rows.length);
+    const more = (count: number, words: string, next: Row | undefined): readonly HTMLElement[] =>
+      count === 0 || next === undefined ? [] : [button({ class: 'link' }, () => this.pick(next.index), `Show ${counted(count, words)}`)];
+    this.#earlier.replaceChildren(...more(before, 'earlier event', found[before - 1]));
+    this.#later.replaceChildren(...more(after, 'later event', found[found.length - after]));
   }
 
   #drawCharts(): void {

@@ -65,12 +65,20 @@ export class Log {
     setTimeout(prepare);
   }
 
-  get query(): string {
-    return this.#search.value;
+  /** The search and the filters that are set, as the URL keeps them. */
+  get filters(): URLSearchParams {
+    const texts = { search: this.#search.value, host: this.#host.value, type: this.#type.value };
+    const set = Object.entries(texts).filter(([name, value]) => value !== (name === 'search' ? '' : ANY));
+    return new URLSearchParams([...set, ...(this.#packets.checked ? [['packets', '1']] : [])]);
   }
 
-  set query(text: string) {
-    this.#search.value = text;
+  set filters(state: URLSearchParams) {
+    this.#search.value = state.get('search') ?? '';
+    for (const [name, select] of Object.entries({ host: this.#host, type: this.#type })) {
+      select.value = state.get(name) ?? ANY;
+      if (select.selectedIndex === -1) select.value = ANY;
+    }
+    this.#packets.checked = state.has('packets');
     this.#filter();
   }
 
@@ -101,7 +109,7 @@ export class Log {
     const host = this.#host.value;
     const type = this.#type.value;
     const matching = this.#page
-      .search(this.query)
+      .search(this.#search.value)
       .filter((one) => (host === ANY || one.host === host) && (type === ANY || one.type === type));
     // A search also finds packets, if nothing else matches.
     const others = this.#packets.checked ? matching : matching.filter((one) => !isPacket(one));

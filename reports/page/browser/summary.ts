@@ -42,11 +42,16 @@ export function summary(facts: PageFacts, onPick: (index: number) => void): HTML
 const DIFF_CLASSES: Readonly<Record<string, string>> = { '+': 'added', '-': 'removed' };
 
 /** The whole message, with its diff and its stack. Undefined if the headline says it all. */
-export function messageOf({ headline, message, hasDiff }: PageFacts): HTMLElement | undefined {
+export function messageOf({ headline, message, diffFrom }: PageFacts): HTMLElement | undefined {
   const lines = [...(headline.length > HEADLINE_LENGTH_MAX ? [headline] : []), ...message];
   if (lines.length === 0) return undefined;
-  const shown = lines.map((line) =>
-    element('span', { class: hasDiff && !/^\+ actual - expected$/.test(line) ? DIFF_CLASSES[line.charAt(0)] : undefined }, `${line}\n`),
+  const firstOfDiff = diffFrom === -1 ? lines.length : lines.length - message.length + diffFrom;
+  const shown = lines.map((line, at) =>
+    element(
+      'span',
+      { class: at >= firstOfDiff && !/^\+ actual - expected$/.test(line) ? DIFF_CLASSES[line.charAt(0)] : undefined },
+      `${line}\n`,
+    ),
   );
   return element('details', { class: 'whole-message', open: true }, element('summary', {}, 'Message'), element('pre', {}, ...shown));
 }

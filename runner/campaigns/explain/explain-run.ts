@@ -19,7 +19,7 @@ import { versionsAlone } from './versions-alone.js';
 
 const WHEN_WORK = 240 * WORK_PER_SECOND;
 /** The story of a scenario hardly depends on its faults, so it gets less than a simulation. */
-const SCENARIO_WORK = 2 * WORK_PER_SECOND;
+export const SCENARIO_WORK = 2 * WORK_PER_SECOND;
 
 /** The budget of the flag `--when`. */
 export const whenBudget = (isWanted: boolean): WorkBudget | undefined => (isWanted ? new WorkBudget(WHEN_WORK) : undefined);

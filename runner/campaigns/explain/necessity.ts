@@ -26,7 +26,8 @@ function resultOf(failure: CaseVerdict, without: CaseVerdict): TrialResult {
   return without.wording === failure.wording ? 'fails the same' : 'fails alike';
 }
 
-export const keepsFailure = ({ result }: Pick<Trial<unknown>, 'result'>): boolean => result === 'fails the same' || result === 'fails alike';
+export const keepsFailure = ({ result }: Pick<Trial<unknown>, 'result'>): boolean =>
+  result === 'fails the same' || result === 'fails alike';
 
 /** @param judge runs the case without this part. A part for which it has no verdict gets no trial. */
 export async function withoutEach<Part>(

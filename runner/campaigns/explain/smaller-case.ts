@@ -44,8 +44,11 @@ export async function smallerCase(run: Run, options: SmallerOptions): Promise<Sh
     pool: {
       workers: 1,
       record,
-      judgeCandidate: (one, soonAfter, onlyCheck) =>
-        msLeft() > 0 ? judge(one, { soonAfter, onlyCheck }, false, { work: work.left, busyMs: msLeft() }) : Promise.reject(new OutOfTime()),
+      async judgeCandidate(one, soonAfter, onlyCheck) {
+        if (msLeft() <= 0) throw new OutOfTime();
+        // A failure to converge runs once more to its bound, whatever that costs.
+        return judge(one, { soonAfter, onlyCheck }, false, { work: Math.max(work.left, 2 * run.events), busyMs: msLeft() });
+      },
     },
     confirm: (one) => judge(one, {}),
     scenario,

@@ -18,7 +18,9 @@ export function suspectsOf(run: Run, trace: readonly TraceEvent[]): readonly Fau
     if (STRIKES.has(body.type)) ranks.set(labelOf(trace[cause]), index + (body.type === 'pause' ? 1 : 2) * trace.length);
   }
   const rankOf = ({ label }: FaultDraw): number => ranks.get(label) ?? 0;
-  return run.case.faults.filter(({ id, label }) => hasFired(run.faults, { fault: id, label }) && ranks.has(label)).sort((a, b) => rankOf(b) - rankOf(a));
+  return run.case.faults
+    .filter(({ id, label }) => hasFired(run.faults, { fault: id, label }) && ranks.has(label))
+    .sort((a, b) => rankOf(b) - rankOf(a));
 }
 
 export function nameOf({ id, params, before }: FaultDraw): string {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { masked, maskedData } from '../../../reports/credentials.js';
 import { jsonDocument } from '../../../reports/json-document.js';
 import type { RaceFinding, RacesReport } from '../../../reports/races/races-report.js';
-import { racesJunit } from '../../../reports/races/races-text.js';
+import { racesJunit, titleOf } from '../../../reports/races/races-text.js';
 import { counted } from '../../../reports/text.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { recordedPartsOf, writeCaseFile } from '../../cases/case-file.js';
@@ -42,6 +42,7 @@ async function saveCase({ finding, recorded }: Found, path: string, project: Pro
     reproduce,
     ...moduleFor(path, project, run.scenario),
     ...recordedPartsOf(run, recording?.log ?? []),
+    finding: { level: finding.level, title: titleOf(finding), how: finding.how, remedy: finding.remedy },
   });
   const isSaved = await writes.attempt(writing);
   if (run.verdict !== 'pass') return isSaved ? { saved: path, reproduce } : {};
@@ -76,10 +77,13 @@ const reportPaths = (out: string): readonly [json: string, junit: string] => [jo
 
 export async function writeReport(out: string, report: RacesReport): Promise<void> {
   const [json, junit] = reportPaths(out);
+  const index = join(out, 'index.html');
   refuseForeign(json, junit);
   try {
     await writeResult(json, 'report', jsonDocument(report));
     await writeResult(junit, 'report', racesJunit(maskedData(report)));
+    // The index of an earlier search must not stand for this one either.
+    if (!isForeign(index)) await rm(index, { force: true });
   } catch (error) {
     // An earlier pass must not stand for this search.
     await Promise.allSettled([rm(json), rm(junit)]);

@@ -23,6 +23,7 @@ const FRESH_WORK = 2 * WORK_PER_SECOND;
 /** Where the cases run: `replay` has threads, and a test has only its own. */
 export interface NearbyRunner extends Pick<Catalogue, 'faults'> {
   readonly scenario: DrawableScenario;
+  /** A run that is `limited` ends the search. */
   rerun(run: Case): Promise<Rerun>;
   stepsOf(trial: Trial): Promise<Observed['steps']>;
 }
@@ -56,6 +57,8 @@ function variedIn({ faults }: Case): string {
   return `other seeds${[...times, ...steps].join('')} and other orders of events`;
 }
 
+const outOfTime = (recheck: Recheck): Recheck => ({ ...recheck, tried: `${recheck.tried}; then the time ran out` });
+
 /** Only the saved failure counts here, since new work may meet any other bug. */
 async function withFreshSeeds(nearby: Recheck, file: CaseFile, runner: NearbyRunner): Promise<Recheck> {
   const budget = new WorkBudget(FRESH_WORK);
@@ -63,7 +66,8 @@ async function withFreshSeeds(nearby: Recheck, file: CaseFile, runner: NearbyRun
   let seeds = 0;
   for (const fresh of freshCases(file.case, runner.scenario, runner.faults)) {
     if (budget.isSpent) break;
-    const { verdict } = await runner.rerun(fresh);
+    const { verdict, limited } = await runner.rerun(fresh);
+    if (limited !== undefined) return outOfTime(result);
     budget.spend(verdict.work);
     result = { ...nearby, tried: `${nearby.tried}; then ${counted(++seeds, 'new seed')} without other faults` };
     if (failsAlike(file.expected, verdict)) return { ...result, failing: fresh };
@@ -91,6 +95,8 @@ export async function searchNearby(file: CaseFile, runner: NearbyRunner): Promis
     if (known.has(key) || !hasValidFaults(nearby, runner)) continue;
     known.add(key);
     const rerun = await runner.rerun(nearby);
+    if (rerun.limited !== undefined)
+      return { ...outOfTime(result()), isTooShort: runs < RUNS_MIN, ...(otherFailing && { failing: otherFailing }) };
     // With fewer schedules, a bug would pass as fixed more often. So a system with a database gets more time.
     budget.spend(rerun.verdict.work && rerun.verdict.work - WORK_PER_STATEMENT * (rerun.statements ?? 0));
     const { verdict } = rerun;

@@ -9,6 +9,8 @@ export interface Recheck {
   readonly tried: string;
   /** The schedules or trials that could have shown the failure. With 0, the pass says nothing. */
   readonly runs: number;
+  /** The time ran out before so many of them that a pass says something. */
+  readonly isTooShort?: boolean;
   /** A case in which the bug still shows, or may. */
   readonly failing?: Case;
   /** Signatures of the failures that seem to have another cause. */
@@ -19,4 +21,9 @@ export interface RecheckWatching {
   readonly signal: AbortSignal;
   /** Called when a run has ended. */
   readonly onRun: () => void;
+  /** Wall time for the search, in place of `RECHECK_MS_MAX`. */
+  readonly budgetMs?: number | undefined;
 }
+
+/** The CPU time of a search around a simulation. The search itself is bounded by work, which says little about a slow service. */
+export const RECHECK_MS_MAX = 120_000;

@@ -65,7 +65,7 @@ export function judgeReplay(expected: Expected, run: Run): Replayed {
  * The outcome of a saved failure that passes now.
  * @param run of the failing case that the recheck has found, or else of the saved one.
  */
-export function judgeRechecked(expected: Expected, run: Run, { tried, runs, otherFailures }: Recheck): Replayed {
+export function judgeRechecked(expected: Expected, run: Run, { tried, runs, otherFailures, isTooShort }: Recheck): Replayed {
   const recheck = { tried, runs, otherFailures };
   if (run.verdict !== 'pass') {
     const isAlike = failsAgain(expected, run);
@@ -73,9 +73,29 @@ export function judgeRechecked(expected: Expected, run: Run, { tried, runs, othe
     const explanation = `${how}, in the nearby case above. The saved case passes, but only because its run has changed`;
     return { outcome: isAlike ? 'drifted' : 'changed', explanation, recheck };
   }
+  if (isTooShort === true)
+    return {
+      outcome: 'unknown',
+      explanation: 'the case passes, but the time ran out before the search could show a fix. Allow more with --budget',
+      recheck,
+    };
   if (runs > 0) return { ...judgeReplay(expected, run), recheck };
   const explanation = `the case passes, but that does not show a fix: ${tried}. Search again with the command that found it`;
   return { outcome: 'unknown', explanation, recheck };
+}
+
+/** The outcome of a case with these faults switched off. It is about this one run, so nothing nearby is tried. */
+export function judgeWithout(labels: readonly string[], withFaults: Expected, run: Run): Replayed {
+  const without = `without ${labels.join(' and ')}`;
+  if (withFaults.verdict === 'pass' && run.verdict === 'pass')
+    return { outcome: 'reproduced', explanation: `the case passes, with and ${without}` };
+  if (withFaults.verdict === 'pass')
+    return { outcome: 'changed', explanation: `the case passes, but fails ${without}: ${signatureOf(run)}` };
+  const what = nameOf(withFaults);
+  if (run.verdict === 'pass') return { outcome: 'gone', explanation: `${without}, ${what} is gone, and this run passes` };
+  if (!failsAlike(withFaults, verdictOf(run)))
+    return { outcome: 'changed', explanation: `${without}, ${what} is gone, and there is another failure: ${signatureOf(run)}` };
+  return { outcome: withFaults.traceHash === run.traceHash ? 'reproduced' : 'drifted', explanation: `${what} again, even ${without}` };
 }
 
 /** The outcome of a seed whose run is not the logged one. The log does not say how that has failed. */

@@ -18,7 +18,7 @@ import { Runs, Stopped } from '../races/running/runs.js';
 import { Threads } from '../races/running/threads.js';
 import { Explorer } from '../races/search/explorer.js';
 import type { Share } from '../races/sharing/share.js';
-import type { Recheck } from './recheck.js';
+import type { Recheck, RecheckWatching } from './recheck.js';
 
 /** The default of `races`. */
 const TRIPLES = 20;
@@ -65,7 +65,14 @@ function storedProblem({ signature }: Expected, names: readonly string[]): strin
 }
 
 /** @param passed the run of the saved case */
-export async function searchSameTrials(file: CaseFile, passed: Run, project: Project, signal: AbortSignal): Promise<Recheck> {
+export async function searchSameTrials(
+  file: CaseFile,
+  passed: Run,
+  project: Project,
+  { signal, budgetMs }: RecheckWatching,
+): Promise<Recheck> {
+  const endMs = performance.now() + (budgetMs ?? Number.POSITIVE_INFINITY);
+  let isOver = false;
   const { trial } = planOf(file.case.workload);
   const names = namesOf(trial);
   const accepted = await readAccepted(acceptedPathOf(project.moduleOf(file.case.scenario) ?? ''));
@@ -73,7 +80,11 @@ export async function searchSameTrials(file: CaseFile, passed: Run, project: Pro
   const ending = new AbortController();
   const threads = new Threads({ ...project.workers, workers: 1, signal: AbortSignal.any([signal, ending.signal]) });
   const seed = Number(file.case.seed);
-  const runs = new Runs({ seed, isOver: () => false, execute: (order, onBegin) => threads.execute(order, onBegin) });
+  const runs = new Runs({
+    seed,
+    isOver: () => (isOver = performance.now() > endMs),
+    execute: (order, onBegin) => threads.execute(order, onBegin),
+  });
 
   const hasSameProblem = ({ recorded }: Found): boolean => {
     const saved = file.expected;
@@ -110,6 +121,8 @@ export async function searchSameTrials(file: CaseFile, passed: Run, project: Pro
   // After a missed hold, nothing shows that the saved bug is fixed, so any error of these trials may be it.
   const found = all.find(hasSameProblem) ?? (hasMissed ? all.find(isOpenError) : undefined);
   const otherFailures = all.filter((one) => one !== found).map(({ finding }) => finding.id);
+  if (found === undefined && isOver)
+    return { tried: `${counted(share.played, 'trial')}; then the time ran out`, runs: share.played, isTooShort: true, otherFailures };
   if (found === undefined && share.played === 0) {
     const none = `a new search has no trial of this kind for ${subject}`;
     if (hasMissed) return { tried: `the app no longer sends the message that the case aims at, and ${none}`, runs: 0, otherFailures };

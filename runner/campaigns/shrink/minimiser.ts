@@ -7,7 +7,7 @@ import type { Case } from '../../../src/core/run.js';
 import { canonical } from '../../../src/core/trace.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
 import { checkOf, failsAlike } from '../../runs/case-verdict.js';
-import type { Moment } from '../../runs/horizon.js';
+import type { Moment, Stall } from '../../runs/horizon.js';
 import type { Bounds } from './shrinking.js';
 
 /** Runs one case. See `Variation` for the arguments that save time. */
@@ -24,16 +24,15 @@ export const isFinal = (verdict: CaseVerdict | undefined): verdict is CaseVerdic
   verdict !== undefined && verdict.isCut !== true && verdict.isScreened !== true;
 
 export class Minimiser {
-  best: Case;
   verdict: CaseVerdict;
   /** Cases run so far. */
   runs = 0;
   /** By the canonical form of the case. */
   readonly verdicts = new Map<string, CaseVerdict>();
-  /** For a failure to converge: a candidate that is still not done so long after healing is taken, until `confirm` shows better. */
-  patienceMicros: Micros | undefined;
-  /** The smallest case that has failed without the help of that patience. */
-  #confirmed: Case;
+  /** The last case that has failed alike, and those that were taken after it although they had ended early. */
+  #taken: Case[];
+  #stall: Stall | undefined;
+  #patience: Moment['patience'];
   readonly #judge: Judge;
   readonly #isValid: (run: Case) => boolean;
   readonly #atOnce: number;
@@ -48,8 +47,7 @@ export class Minimiser {
     bounds: Bounds,
     isValid: (run: Case) => boolean = () => true,
   ) {
-    this.best = from;
-    this.#confirmed = from;
+    this.#taken = [from];
     this.verdict = verdict;
     // A candidate that equals the best case would always be taken again.
     this.verdicts.set(canonical(from), verdict);
@@ -57,6 +55,10 @@ export class Minimiser {
     this.#isValid = isValid;
     this.#atOnce = atOnce;
     this.#bounds = bounds;
+  }
+
+  get best(): Case {
+    return this.#taken.at(-1) as Case; // never empty
   }
 
   /** Whether a bound is reached. */
@@ -67,7 +69,8 @@ export class Minimiser {
 
   /** Takes the first candidate that fails in the same way. Candidates are made only when they are needed. */
   async takeFirst(candidates: Iterable<Case>, extent: Extent = 'until-failure'): Promise<boolean> {
-    const soonAfter = this.#horizonOf(extent);
+    const { end } = this.verdict;
+    const soonAfter = extent === 'whole' ? undefined : end && { ...end, patience: this.#patience };
     const hasRun = (key: string): boolean => this.verdicts.has(key) && (extent !== 'whole' || isFinal(this.verdicts.get(key)));
     const waiting = candidates[Symbol.iterator]();
     for (;;) {
@@ -89,41 +92,56 @@ export class Minimiser {
     }
   }
 
-  #horizonOf(extent: Extent): Moment | undefined {
-    const { patienceMicros, verdict } = this;
-    // A run that does not converge ends at its bound anyway.
-    if (patienceMicros !== undefined) return verdict.end && { ...verdict.end, patienceMicros };
-    return extent === 'whole' ? undefined : verdict.end;
-  }
-
   #takes(candidate: Case, verdict: CaseVerdict): boolean {
-    const isAlike = failsAlike(this.verdict, verdict);
-    if (isAlike) [this.#confirmed, this.verdict] = [candidate, verdict];
-    if (isAlike || verdict.isStalled === true) this.best = candidate;
+    if (failsAlike(this.verdict, verdict)) {
+      this.verdict = verdict;
+      this.#taken = [candidate];
+    } else if (this.#stallsAlike(verdict)) this.#taken.push(candidate);
     return this.best === candidate;
   }
 
+  /** A run that is merely slow mostly lacks some of the repetitions that keep the failing one from converging. */
+  #stallsAlike({ stall }: CaseVerdict): boolean {
+    const failing = this.#stall;
+    return failing !== undefined && stall?.phase === failing.phase && failing.repeats.every((type) => stall.recent.includes(type));
+  }
+
   /**
-   * Runs a best case that has only stalled to its end. If it converges after all, the last case that has really failed is the best one again.
+   * For a failure to converge, whose runs last until a distant bound. From now on, a candidate ends after so much time in the phase that does not
+   * end, and is taken if it repeats all that the failure repeats. Call `confirm` afterwards.
+   */
+  async endEarly(micros: Micros): Promise<void> {
+    const { end } = this.verdict;
+    this.#stall ??= (await this.#judge(this.best, end && { ...end, patience: { micros } }, checkOf(this.verdict))).stall;
+    this.#patience = this.#stall && { phase: this.#stall.phase, micros };
+    for (const [key, { isCut }] of this.verdicts) if (isCut === true) this.verdicts.delete(key);
+  }
+
+  /**
+   * Runs the best case with the full bound, if it has ended early. If it does not fail alike, bisects the cases that led to it.
    * @returns whether the best case has stayed
    */
   async confirm(judge: (run: Case) => Promise<CaseVerdict>): Promise<boolean> {
     const { best } = this;
-    if (best === this.#confirmed) return true;
-    this.best = this.#confirmed;
-    const verdict = await judge(best);
-    this.runs++;
-    this.verdicts.set(canonical(best), verdict);
-    if (this.#takes(best, verdict)) return true;
-    for (const [key, { isStalled }] of this.verdicts) if (isStalled === true) this.verdicts.delete(key);
-    return false;
+    let open = this.#taken.splice(1);
+    for (let nth = open.length - 1; open.length > 0; nth = open.length >> 1) {
+      const candidate = open[nth] as Case; // `nth` is within the list
+      const verdict = await judge(candidate);
+      this.runs++;
+      this.verdicts.set(canonical(candidate), verdict);
+      open = this.#takes(candidate, verdict) ? open.slice(nth + 1) : open.slice(0, nth);
+    }
+    return this.best === best;
   }
 
   async #verdictOf(candidate: Case, soonAfter: Moment | undefined, extent: Extent): Promise<CaseVerdict> {
-    const verdict = await this.#judge(candidate, soonAfter, extent === 'screened' ? checkOf(this.verdict) : undefined);
+    const verdict = await this.#judge(
+      candidate,
+      soonAfter,
+      extent === 'screened' || this.#patience !== undefined ? checkOf(this.verdict) : undefined,
+    );
     // Another check may fail before this one.
-    const mayBeTaken = verdict.isStalled === true || failsAlike(this.verdict, verdict);
-    return verdict.isScreened === true && mayBeTaken ? this.#judge(candidate, soonAfter) : verdict;
+    return verdict.isScreened === true && failsAlike(this.verdict, verdict) ? this.#judge(candidate, soonAfter) : verdict;
   }
 
   /** Takes candidates until none fails; `candidatesOf` makes those of the best case so far. */

@@ -19,31 +19,27 @@ export interface Necessity {
   readonly verdict: CaseVerdict;
   /** Whether it still fails in the same way. */
   readonly failsAlike: boolean;
-  /**
-   * How many of `NECESSITY_SEEDS` other seeds fail in the same way by about the same moment, or outlast `Shrunk.patienceMicros`. Null when the
-   * case has too many parts to try them.
-   */
+  /** How many of `NECESSITY_SEEDS` other seeds fail in the same way, by about the same moment; null when they would take too long. */
   readonly failing: number | null;
 }
 
 /** One row for each part, the known bug included. The first row is the complete case. */
 export async function necessities(shrunk: Shrunk, pool: CasePool, scenario: Scenario): Promise<readonly Necessity[]> {
-  const { case: run, verdict: failure, patienceMicros } = shrunk;
-  const soonAfter = failure.end && { ...failure.end, patienceMicros };
+  const { case: run, verdict: failure } = shrunk;
   // The last round of shrinking has run most of these cases.
   const known = (one: Case): CaseVerdict | undefined => shrunk.verdicts.get(canonical(one));
   const whole = async (one: Case): Promise<CaseVerdict> => [known(one)].find(isFinal) ?? pool.judge(one);
-  const screened = async (one: Case): Promise<CaseVerdict> => known(one) ?? pool.judgeCandidate(one, soonAfter, checkOf(failure));
+  const screened = async (one: Case): Promise<CaseVerdict> => known(one) ?? pool.judgeCandidate(one, failure.end, checkOf(failure));
   const everything = { kind: 'everything', what: 'with everything', without: run } as const;
   const { bug, ...correct } = run;
   const bugged = bug === undefined ? [] : [{ kind: 'bug', what: `bug ${bug}`, without: correct } as const];
   const parts = partsOf(run, scenario);
-  const inDetail = parts.length <= PARTS_IN_DETAIL_MAX;
+  const inDetail = parts.length <= PARTS_IN_DETAIL_MAX && failure.verdict !== 'liveness';
   const rows: Necessity[] = [];
   for (const trial of await withoutEach(failure, [everything, ...bugged, ...parts], ({ without }) => whole(without))) {
     const { without, ...part } = trial.part;
     const others = await Promise.all((inDetail ? withOtherSeeds(without) : []).map(screened));
-    const failing = inDetail ? others.filter((other) => other.isStalled === true || failsAlike(failure, other)).length : null;
+    const failing = inDetail ? others.filter((other) => failsAlike(failure, other)).length : null;
     rows.push({ ...part, verdict: trial.verdict, failsAlike: keepsFailure(trial), failing });
   }
   return rows;

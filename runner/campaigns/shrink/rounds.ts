@@ -10,9 +10,8 @@ import { Minimiser } from './minimiser.js';
 import { COARSE_PASSES, DECISIONS_PASS, FINE_PASSES, type NamedPass, SEEDS_PASS } from './passes.js';
 import type { ShrinkOptions, Shrunk, Sizes } from './shrinking.js';
 
-/** Most runs that converge at all do so within this time after healing. If the result then converges, the search is repeated with more. */
-const PATIENCE_MICROS: Micros = 15 * SECOND;
-const PATIENCE_FACTOR = 4;
+/** Most runs that converge at all do so within the first of these after healing. The next is for a result that has converged later. */
+const PATIENCES_MICROS: readonly Micros[] = [30 * SECOND, 120 * SECOND];
 
 /** Resolves to the smallest case found, also when it is interrupted. That is the original case when nothing can be left out. */
 export async function shrink(given: Case, verdict: CaseVerdict, options: ShrinkOptions): Promise<Shrunk> {
@@ -33,29 +32,29 @@ export async function shrink(given: Case, verdict: CaseVerdict, options: ShrinkO
     for (const pass of passes) taken = (await simplify(pass)) || taken;
     return taken;
   };
+  // Runs that do not converge are too long to try many seeds, or to record their decisions.
+  const isThorough = !keepsSeed && verdict.verdict !== 'liveness';
   const search = async (): Promise<void> => {
     // Recorded decisions fit only this very case, so only the decisions can still be simplified.
     let simpler = from.strategy.kind !== 'replay';
     while (simpler) {
       while (await round(COARSE_PASSES));
-      simpler = (await round(FINE_PASSES)) || (!keepsSeed && (await simplify(SEEDS_PASS)));
+      simpler = (await round(FINE_PASSES)) || (isThorough && (await simplify(SEEDS_PASS)));
     }
-    // To record the decisions of a run that does not converge takes as long as all of the search.
-    if (!keepsSeed && verdict.verdict !== 'liveness') await simplify(DECISIONS_PASS);
+    if (isThorough) await simplify(DECISIONS_PASS);
   };
   let isOverdue = false;
-  const unlessStopped = <T>(work: Promise<T>): Promise<T | undefined> =>
-    work.catch((error: unknown) => {
-      isOverdue ||= error instanceof OutOfTime;
-      if (!(error instanceof OutOfTime) && signal?.aborted !== true) throw error;
-      return undefined;
-    });
-  for (let patience = PATIENCE_MICROS; ; patience *= PATIENCE_FACTOR) {
-    if (verdict.verdict === 'liveness') minimiser.patienceMicros = (from.quietMicros ?? 0) + patience;
-    await unlessStopped(search());
-    if ((await unlessStopped(minimiser.confirm(confirm))) !== false || isOverdue) break;
+  const stop = (error: unknown): void => {
+    isOverdue ||= error instanceof OutOfTime;
+    if (!(error instanceof OutOfTime) && signal?.aborted !== true) throw error;
+  };
+  let isConfirmed = false;
+  for (const patienceMicros of PATIENCES_MICROS) {
+    if (isConfirmed || isOverdue || minimiser.exhausted || signal?.aborted === true) break;
+    if (verdict.verdict === 'liveness') await minimiser.endEarly((from.quietMicros ?? 0) + patienceMicros).catch(stop);
+    await search().catch(stop);
+    isConfirmed = (await minimiser.confirm(confirm).catch(stop)) === true;
   }
-  const { patienceMicros } = minimiser;
   return {
     case: minimiser.best,
     verdict: minimiser.verdict,
@@ -64,8 +63,7 @@ export async function shrink(given: Case, verdict: CaseVerdict, options: ShrinkO
     to: sizesOf(minimiser.best, scenario),
     runs: minimiser.runs,
     verdicts: minimiser.verdicts,
-    ...(patienceMicros !== undefined && patienceMicros < scenario.convergenceMicros && { patienceMicros }),
-    cutShort: signal?.aborted === true ? 'interrupted' : minimiser.exhausted || isOverdue ? 'bound' : undefined,
+    cutShort: signal?.aborted === true ? 'interrupted' : minimiser.exhausted || isOverdue || !isConfirmed ? 'bound' : undefined,
   };
 }
 

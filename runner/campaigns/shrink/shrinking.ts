@@ -1,6 +1,5 @@
 /** What shrinking takes and returns. */
 import type { Fault } from '../../../src/core/fault.js';
-import type { Micros } from '../../../src/core/ports.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import type { Case, Run, Seed } from '../../../src/core/run.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
@@ -60,8 +59,6 @@ export interface Shrunk {
   readonly runs: number;
   /** By the canonical form of the case. Some runs were cut or screened. */
   readonly verdicts: ReadonlyMap<string, CaseVerdict>;
-  /** Of a failure to converge: for how long after healing the candidates ran. `verdict` is that of the full bound. */
-  readonly patienceMicros?: Micros;
   /** Why shrinking ended early; undefined when nothing more can be left out. */
   readonly cutShort: CutShort | undefined;
 }

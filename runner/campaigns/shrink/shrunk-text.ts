@@ -1,5 +1,5 @@
 /** Reports shrinking at the terminal: how much smaller the case is, and whether it needs each remaining part. */
-import { clockTime, counted, duration, grouped, printable } from '../../../reports/text.js';
+import { clockTime, counted, grouped, printable } from '../../../reports/text.js';
 import { isOfSimulation } from '../../../src/core/scenario-mode.js';
 import { NECESSITY_SEEDS } from './case-parts.js';
 import type { Necessity } from './parts-table.js';
@@ -9,8 +9,7 @@ const WHAT_WIDTH_MAX = 90;
 const LABEL_WIDTH = 16;
 
 /** @param rows empty when that table was not made. */
-export function shrunkText(shrunk: Shrunk, rows: readonly Necessity[]): string {
-  const { from, to, fromSeed, case: run, runs, cutShort, patienceMicros } = shrunk;
+export function shrunkText({ from, to, fromSeed, case: run, runs, cutShort }: Shrunk, rows: readonly Necessity[]): string {
   const changes = (Object.keys(from) as (keyof Sizes)[])
     .map((name) => sizeText(name, from, to, isOfSimulation(run)))
     .filter((text) => text !== '');
@@ -21,9 +20,6 @@ export function shrunkText(shrunk: Shrunk, rows: readonly Necessity[]): string {
     ...[...changes, ...seed].map((text) => `  ${text}`),
     '',
     ...necessityLines(rows),
-    ...(patienceMicros === undefined || rows.every(({ failing }) => failing === null)
-      ? []
-      : [`Another seed counts as failing if it has not converged ${duration(patienceMicros)} after healing.`]),
     '',
   ].join('\n');
 }
@@ -65,7 +61,7 @@ function necessityLines(rows: readonly Necessity[]): string[] {
         parts[at] ?? '',
         here[at] ?? '',
         failing === null
-          ? 'not tried: the case has too many parts'
+          ? `not tried: ${rows[0]?.verdict.verdict === 'liveness' ? 'they take too long' : 'the case has too many parts'}`
           : failing === 0
             ? 'none fails'
             : `${failing} ${failing === 1 ? 'fails' : 'fail'}`,

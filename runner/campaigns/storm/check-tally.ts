@@ -11,8 +11,11 @@ const NAMES_MAX = 2_000;
 interface Counts {
   exercised: number;
   violated: number;
-  first: Pick<SeedResult, 'position' | 'scenario' | 'seed'> | undefined;
+  first?: Example;
+  firstViolating?: Example;
 }
+
+type Example = Pick<SeedResult, 'position' | 'scenario' | 'seed'>;
 
 export class CheckTally {
   readonly #invariants = new Map<string, Counts>();
@@ -23,13 +26,16 @@ export class CheckTally {
     const { exercised, alsoViolated = [], undecided = [], specSteps = {}, invariant, position, scenario, seed } = result;
     if (exercised === undefined) return;
     this.#runs++;
+    const precedes = (other: Example | undefined): boolean =>
+      result.case === undefined && position < (other?.position ?? Number.POSITIVE_INFINITY);
     for (const id of undecided) this.#countsOf(id);
     for (const id of exercised) {
       const counts = this.#countsOf(id);
       counts.exercised++;
-      if (id === invariant || alsoViolated.includes(id)) counts.violated++;
-      if (result.case === undefined && position < (counts.first?.position ?? Number.POSITIVE_INFINITY))
-        counts.first = { position, scenario, seed };
+      const isViolated = id === invariant || alsoViolated.includes(id);
+      if (isViolated) counts.violated++;
+      if (precedes(counts.first)) counts.first = { position, scenario, seed };
+      if (isViolated && precedes(counts.firstViolating)) counts.firstViolating = { position, scenario, seed };
     }
     for (const [module, steps] of Object.entries(specSteps)) {
       const before = this.#specs.get(module) ?? { steps: 0, runs: 0 };
@@ -51,7 +57,7 @@ export class CheckTally {
     const ids = [...new Set([...declared.keys(), ...this.#invariants.keys()])].sort();
     const invariants = ids.map((id): InvariantFigures => {
       const { statement, spec } = declared.get(id) ?? {};
-      const { exercised = 0, violated = 0, first } = this.#invariants.get(id) ?? {};
+      const { exercised = 0, violated = 0, first, firstViolating } = this.#invariants.get(id) ?? {};
       return {
         id,
         ...(statement === undefined ? {} : { statement }),
@@ -59,6 +65,7 @@ export class CheckTally {
         runsExercised: exercised,
         runsViolated: violated,
         ...(first === undefined ? {} : { example: { scenario: first.scenario, seed: first.seed } }),
+        ...(firstViolating && { violatedBy: { scenario: firstViolating.scenario, seed: firstViolating.seed } }),
       };
     });
     const used = scenarios.flatMap(({ id, withoutSpecs = [] }) =>
@@ -76,7 +83,7 @@ export class CheckTally {
   }
 
   #countsOf(id: string): Counts {
-    const counts = this.#invariants.get(id) ?? { exercised: 0, violated: 0, first: undefined };
+    const counts = this.#invariants.get(id) ?? { exercised: 0, violated: 0 };
     this.#invariants.set(id, counts);
     return counts;
   }

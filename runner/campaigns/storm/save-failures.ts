@@ -54,6 +54,9 @@ export interface SaveOptions {
   readonly shrinkWorkers?: number;
   /** Whether this machine shrinks the failure; in a shared storm another one may do it. Always true when absent. */
   readonly claims?: (example: Failure) => Promise<boolean>;
+  /** Called when a group begins, from 0, and when a run has ended. */
+  readonly onGroup?: (index: number, groups: number) => void;
+  readonly onRun?: () => void;
   /** When aborted, the case files are still written, without running the cases again. */
   readonly signal: AbortSignal;
 }
@@ -70,6 +73,7 @@ export async function saveFailures(folder: string, plan: Plan, examples: readonl
   const paths: string[] = [];
   let minimised = 0;
   for (const [index, example] of examples.slice(0, SAVED_MAX).entries()) {
+    options.onGroup?.(index, Math.min(SAVED_MAX, examples.length));
     const signature = example.signature ?? example.verdict;
     const run = caseOfFailure(example, plan, options.catalogue);
     const reproduce = reproduceOf(example, options.commandOf);
@@ -140,7 +144,7 @@ async function saveMinimised(stem: string, saved: SavedCase, workers: number, op
   const { catalogue, signal } = options;
   const run = saved.case;
   const scenario = find('scenario', catalogue.scenarios, run.scenario);
-  const pool = new CasePool({ workers, ...runOptions(options) });
+  const pool = new CasePool({ workers, ...runOptions(options), ...(options.onRun && { onRun: options.onRun }) });
   const path = `${stem}.min.json`;
   let smallest = `${stem}.json`;
   try {
@@ -215,7 +219,7 @@ async function saveRun(stem: string, path: string, saved: SavedCase, options: Sa
   await saveRecorded(path, saved, outcome);
   await writeFailurePage(
     `${stem}.html`,
-    { outcome, explanation, caseKind: path.endsWith('.min.json') ? 'shrunk' : 'saved', fromSeed: options.fromSeed },
+    { outcome, explanation, caseKind: path.endsWith('.min.json') ? 'shrunk' : 'saved', fromSeed: options.fromSeed, index: '../index.html' },
     { catalogue: options.catalogue, moduleOf: options.moduleOf ?? (() => undefined), workers: runOptions(options) },
   );
   const report = savedReport({ ...outcome, explanation, ...(await specStateOf(outcome, options.catalogue)), reproduce }, more);

@@ -13,6 +13,8 @@ import { SEED_SCHEMA } from '../../cases/stored-fields.js';
 import type { DeterminismOutcome } from '../determinism/determinism.js';
 import { failedCheckOf, identityOf } from '../../runs/case-verdict.js';
 import { messageOf, signatureOf } from '../../runs/signature.js';
+import type { Spelling } from '../../../src/core/message-form.js';
+import { FORMER_SPELLING, OTHER_SPELLING } from '../../stored/accepted.js';
 import { formKindOf, isKnownByFields, kindOfSignature } from './causes/kind.js';
 import type { StepSightings } from './step-coverage.js';
 
@@ -33,7 +35,7 @@ export interface SeedResult {
   readonly message?: string | undefined;
   /** See `causes/kind.ts`. Where it was not recorded, the signature gives it. */
   readonly kind?: string | undefined;
-  /** The kind that its message alone would give it, if that is another one. An id with it accepts the failure while no other kind shares it. */
+  /** The kind that its message alone or the former spelling would give it, if that is another one. An id with it accepts the failure while no other kind shares it. */
   readonly wordedKind?: string | undefined;
   /** The failing line of the user's code and its callers. */
   readonly place?: readonly string[] | undefined;
@@ -166,13 +168,17 @@ function failureOf(
   run: Pick<Run, 'verdict' | 'violations' | 'reason' | 'thrown' | 'assertion' | 'case'>,
   isOfKelpie = false,
 ): Pick<SeedResult, 'message' | 'kind' | 'wordedKind' | 'place' | 'identity'> {
-  const wordedKind = formKindOf(run);
-  const identity = identityOf(run);
   const { place } = failedCheckOf(run);
   const hasFields = place !== undefined || isKnownByFields(run, isOfKelpie);
-  const kind = hasFields && identity ? wordedKind.slice(0, -identity.length) + identity : wordedKind;
+  const kindIn = (spelling?: Spelling): string => {
+    const [worded, own] = [formKindOf(run, spelling), identityOf(run, spelling)];
+    return hasFields && own ? worded.slice(0, -own.length) + own : worded;
+  };
+  const kind = kindIn();
+  const formerKind = OTHER_SPELLING.test(failedCheckOf(run).seen) ? kindIn(FORMER_SPELLING) : kind;
+  const wordedKind = formerKind === kind ? formKindOf(run) : formerKind;
   const lines = run.violations[0]?.step?.lines ?? place?.lines;
-  return { message: messageOf(run), kind, ...(kind !== wordedKind && { wordedKind }), place: lines, identity };
+  return { message: messageOf(run), kind, ...(kind !== wordedKind && { wordedKind }), place: lines, identity: identityOf(run) };
 }
 
 export function resultOf(run: Run, position: number, catalogue?: Catalogue): SeedResult {

@@ -8,10 +8,11 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { z } from 'zod';
 import { storedData } from '../../../reports/credentials.js';
+import type { CommandSetting } from '../../../reports/page/page-commands.js';
 import { AWAITS_TLC } from '../../../reports/storm-report.js';
 import { VISITS_SCHEMA, type Visits } from '../../spec-checking/conformance/visits.js';
 import { UsageError } from '../../../src/core/usage-error.js';
-import { remedyOf, unwritten, writeWhole } from '../../files/write-whole.js';
+import { remedyOf, unwritten, writeResult, writeWhole } from '../../files/write-whole.js';
 import { currentOrigin } from '../../files/current-origin.js';
 import { type Origin, originText, storedOriginText } from '../../../reports/origin.js';
 import { ORIGIN_SCHEMA } from '../../cases/stored-fields.js';
@@ -37,6 +38,15 @@ const HEADER = z.strictObject({
   /** Digests of the user's project. Absent for built-in scenarios, and if they were not recorded. */
   code: z.string().optional(),
   sources: z.string().optional(),
+  /** For the commands of its page. Absent if they need no variable. */
+  setting: z
+    .strictObject({
+      variables: z.record(z.string(), z.string()),
+      withheld: z.array(z.string()),
+      directory: z.string(),
+      isPowerShell: z.boolean(),
+    })
+    .optional(),
 });
 export const BATCH_SCHEMA = z.strictObject({
   results: z.array(SEED_RESULT_SCHEMA),
@@ -126,7 +136,7 @@ export class Store {
   }
 
   /** The plan of the storm in a folder, and the digest of its project. Throws UsageError when there is none. */
-  static async headerIn(folder: string): Promise<{ readonly plan: Plan; readonly origin?: Origin | undefined } & ProjectDigests> {
+  static async headerIn(folder: string): Promise<z.infer<typeof HEADER>> {
     if (!(await exists(join(folder, 'storm.json')))) {
       throw new UsageError(`'${folder}' has no storm; run one with: ${toolCommand('storm', ...flagWords('out', folder))}`);
     }
@@ -138,6 +148,14 @@ export class Store {
     const { unconfirmed } = await readBatches(folder, (await Store.headerIn(folder)).plan, onBatch);
     const marked = unconfirmed.map((one) => (one.verdict === 'pass' ? { ...one, caveats: [...(one.caveats ?? []), AWAITS_TLC] } : one));
     onBatch({ results: marked, visits: [] });
+  }
+
+  /** Throws UsageError. */
+  async keepSetting(setting: CommandSetting): Promise<void> {
+    if (Object.keys(setting.variables).length + setting.withheld.length === 0) return;
+    const path = this.path('storm.json');
+    const header = JSON.parse(await readFile(path, 'utf8')) as object;
+    await writeResult(path, 'storm', `${JSON.stringify({ ...header, setting })}\n`);
   }
 
   path(name: string): string {

@@ -50,7 +50,11 @@ export const RACES_FLAGS = {
     coerce: once('queue-name'),
   },
   workers: WORKERS_FLAG,
-  out: { type: 'string', describe: `Directory for the cases, report.json and junit.xml; ${OUT_DEFAULT} by default`, coerce: once('out') },
+  out: {
+    type: 'string',
+    describe: `Directory for the cases, their pages, report.json and junit.xml; ${OUT_DEFAULT} by default`,
+    coerce: once('out'),
+  },
   json: JSON_FLAG,
   color: COLOUR_FLAG,
 } as const;

@@ -3,8 +3,9 @@ import type { InferredOptionTypes } from 'yargs';
 import { SEED_CASE_FLAGS, SEED_FLAG_NAMES } from '../seed-case.js';
 import type { Help } from '../command.js';
 import { DEBUG_FLAGS, LOGS_FLAG } from '../debug-flags.js';
-import { FAILURE_REPORT_FLAGS } from '../flags.js';
+import { FAILURE_REPORT_FLAGS, once } from '../flags.js';
 import { tlcFlags } from '../tlc-flags.js';
+import { RECHECK_MS_MAX } from '../../campaigns/recheck/recheck.js';
 import { HASH_FLAG } from '../../runs/logged-run.js';
 
 export const REPLAY_FLAGS = {
@@ -19,6 +20,11 @@ export const REPLAY_FLAGS = {
     requiresArg: true,
     describe: "Switch off this fault of the case, by its label, such as 'crash/kill#1'; may be repeated",
   },
+  budget: {
+    type: 'string',
+    describe: `Wall time for the search around a case that passes, such as 10m; by default it ends after ${RECHECK_MS_MAX / 60_000}m of CPU time`,
+    coerce: once('budget'),
+  },
   logs: LOGS_FLAG,
   ...DEBUG_FLAGS,
 } as const;
@@ -29,7 +35,7 @@ export const REPLAY_HELP: Help<keyof typeof REPLAY_FLAGS> = {
   needs: "a case file of 'storm --out', a page, or a seed",
   groups: {
     'With a seed': [...SEED_FLAG_NAMES, 'hash'],
-    Checks: ['tlc', 'tlc-jar', 'check-determinism', 'past', 'hang-timeout'],
+    Checks: ['tlc', 'tlc-jar', 'check-determinism', 'past', 'hang-timeout', 'budget'],
     Debugging: ['without-fault', 'logs', 'when', 'debug', 'at', 'debug-port'],
     Output: ['html', 'verbose', 'json', 'color'],
   },

@@ -19,17 +19,21 @@ import { comparisonText } from '../../runs/logged-run.js';
 import { isWrittenAsSeed } from '../../cases/seed.js';
 import { writeFailurePage } from '../../pages/failure-file.js';
 
-export async function writePage({ run, outcome, commands, tlc, explanation, isNearby }: Explained, request: Request): Promise<void> {
+export async function writePage(
+  { run, outcome, commands, tlc, explanation, isNearby, replayed }: Explained,
+  request: Request,
+): Promise<void> {
   const { args, before } = request;
   if (args.html === undefined) return;
   // A run that passes has no trace.
   const recorded = !outcome.completed || outcome.trace.length > 0 ? outcome : await record(run, request);
   const overview = outcome.overview && { overview: outcome.overview };
   const isOfSeed = isWrittenAsSeed(args.what) && !isNearby && args['without-fault'] === undefined;
+  const finding = replayed.outcome === 'reproduced' ? before.file?.finding : undefined;
   const shown = { outcome: recorded, ...overview, ...(tlc && { tlc }), explanation };
   await writeFailurePage(
     args.html,
-    isOfSeed ? { ...shown, ...commands, caseKind: 'seed' } : { ...shown, caseKind: 'saved' },
+    isOfSeed ? { ...shown, ...commands, caseKind: 'seed' } : { ...shown, caseKind: 'saved', finding },
     before.project,
   );
 }
@@ -101,6 +105,7 @@ const savedByText = (savedBy: Replayed['savedBy']): string =>
 /** What the run was compared with, and what differs between the two. */
 function comparedText({ outcome, logged, onLoggedNode }: Replayed, { args, before }: Request): string {
   if (logged !== undefined) return comparisonText(logged);
+  if (before.withFaults !== undefined) return '';
   if (isWrittenAsSeed(args.what)) return 'Both runs were made now. To compare them with a logged run, add its --hash.\n';
   const saved = before.file?.origin;
   if (outcome === 'reproduced' || saved?.node === undefined) return '';

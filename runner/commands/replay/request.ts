@@ -17,6 +17,7 @@ import { exploreFirst } from '../../spec-checking/conformance/explore-first.js';
 import type { CrossChecker } from '../../campaigns/cross-check/cross-checker.js';
 import { openWithNotice } from '../built-in-notice.js';
 import { type Debugging, debuggingOf } from '../debug-flags.js';
+import { parseDuration } from '../duration.js';
 import type { EarlyReport } from '../early-report.js';
 import { wantsColour } from '../flags.js';
 import { caseFor, crossCheckerOf, wantsTlc } from '../tlc-flags.js';
@@ -31,15 +32,18 @@ export interface Request {
   /** With --tlc only. */
   readonly checker: CrossChecker | undefined;
   readonly early: EarlyReport;
+  /** Undefined without --budget. */
+  readonly budgetMs: number | undefined;
 }
 
 export async function requestOf(args: ReplayArguments, signal: AbortSignal, early: EarlyReport): Promise<Request> {
   const { what, html } = args;
   const debugging = debuggingOf(args);
   const usesTlc = wantsTlc(args, debugging !== undefined);
+  const budgetMs = args.budget === undefined ? undefined : parseDuration('--budget', args.budget) / 1_000;
   if (html !== undefined) await probePage(html);
   const { checker, ...before } = await beforeOf(what, { ...args, tlc: usesTlc }, signal, early);
-  return { args, signal, before, debugging, checker, early };
+  return { args, signal, before, debugging, checker, early, budgetMs };
 }
 
 export const reporterOf = ({ color, verbose }: ReplayArguments): RunReporter =>
@@ -59,6 +63,8 @@ interface Before {
   readonly commands: Commands;
   /** Absent for a seed. */
   readonly file?: CaseFile;
+  /** With --without-fault: the result of the case with those faults. */
+  readonly withFaults?: Expected | undefined;
   /** Of a case without a saved result: the run that `expected` comes from. */
   readonly first?: CaseOutcome;
 }
@@ -83,7 +89,10 @@ async function beforeOf(
       ...(switchedOff.length === 0 && { shrink: toolCommand('shrink', ...same) }),
     };
     showFailure(first, commands.reproduce, { args: flags, early });
-    return { project, run, expected: expectedOf(verdictOf(first.run)), commands, checker, first };
+    // A saved result may be that of other code, which would credit the faults with the effect of an edit.
+    const full =
+      switchedOff.length === 0 ? undefined : await runCase(caseFor(checker, goingPast(flags.past, given)), { ...project.workers, signal });
+    return { project, run, expected: expectedOf(verdictOf(first.run)), withFaults: full && verdictOf(full.run), commands, checker, first };
   }
 
   if (isWrittenAsSeed(what)) {

@@ -14,7 +14,14 @@ import { isWrittenAsSeed } from '../../cases/seed.js';
 import { currentOrigin } from '../../files/current-origin.js';
 import { printError } from '../../output/print.js';
 import { debugRun } from '../debug-run.js';
-import { firstDifference, judgeOtherRun, judgeRechecked, judgeReplay, type Replayed } from '../../campaigns/recheck/replay.js';
+import {
+  firstDifference,
+  judgeOtherRun,
+  judgeRechecked,
+  judgeReplay,
+  judgeWithout,
+  type Replayed,
+} from '../../campaigns/recheck/replay.js';
 import { type CaseOutcome, runCase } from '../../runs/run-case.js';
 import { compared, withTrace } from '../../runs/with-trace.js';
 import type { CrossChecker } from '../../campaigns/cross-check/cross-checker.js';
@@ -84,13 +91,13 @@ interface Judged extends Again {
 }
 
 /** If a saved case no longer fails, nearby cases show whether its bug is gone. */
-export async function judge(again: Again, { before, signal, early }: Request): Promise<Judged> {
+export async function judge(again: Again, { before, signal, early, budgetMs }: Request): Promise<Judged> {
   const { own } = again;
   const { expected, file, project } = before;
   const isOpen = file !== undefined && needsRecheck(file, own.run);
   if (isOpen) early.say('the saved case passes. That may be luck, so nearby cases follow');
   early.doing('trying nearby cases');
-  const searching = isOpen ? recheckOf(file, own.run, project, { signal, onRun: early.onRun }) : undefined;
+  const searching = isOpen ? recheckOf(file, own.run, project, { signal, onRun: early.onRun, budgetMs }) : undefined;
   const recheck = searching && ((await unlessInterrupted(searching, signal)) ?? INTERRUPTED_RECHECK);
   const nearby = recheck?.failing;
   const first = nearby === undefined ? own : await runCase(nearby, { ...project.workers, signal });
@@ -124,6 +131,7 @@ export async function checkAndExplain(judged: Judged, request: Request, recordin
   const onLoggedNode = judgement.outcome === 'reproduced' ? undefined : commandOnNode(before.file?.origin?.node, before.commands.reproduce);
   const replayed: Replayed = {
     ...(logged?.isSame === false && !isNondeterministic ? judgeOtherRun(own.run) : judgement),
+    ...(before.withFaults && judgement.outcome === 'reproduced' && judgeWithout(args['without-fault'] ?? [], before.withFaults, own.run)),
     ...(logged?.lacksFailure && !isNondeterministic && WITHOUT_LOGGED_FAILURE),
     ...(logged && { logged }),
     ...(onLoggedNode !== undefined && { onLoggedNode }),

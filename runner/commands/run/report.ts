@@ -53,7 +53,9 @@ export async function report(result: Result, request: Request): Promise<number> 
     ...shrinkCommandOf(args, outcome.run, first.checker?.flags),
   };
   const ofPage: ExplainedRun =
-    smaller === undefined ? { outcome, ...shown, caseKind: 'seed' } : { outcome: smaller, explanation: smaller.explanation, caseKind: 'shrunk' };
+    smaller === undefined
+      ? { outcome, ...shown, caseKind: 'seed' }
+      : { outcome: smaller, explanation: smaller.explanation, caseKind: 'shrunk' };
   const withoutPage = await errorOf(writePage(ofPage, result, request));
   const text = reporter.report({
     ...outcome,

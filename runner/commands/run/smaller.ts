@@ -39,7 +39,12 @@ async function save(path: string, { run, trace }: CaseOutcome, reproduce: string
 }
 
 /** Undefined if the report is to describe the seed's own run. */
-export async function explainSmaller(run: Run, first: FirstRun, explainer: Explainer, { args, early }: Request): Promise<SmallerReport | undefined> {
+export async function explainSmaller(
+  run: Run,
+  first: FirstRun,
+  explainer: Explainer,
+  { args, early }: Request,
+): Promise<SmallerReport | undefined> {
   const project = await first.project.get();
   const { scenarios, faults } = project.catalogue;
   const msLeft = startBusyClock(EXPLAINING_MS_MAX);

@@ -53,7 +53,9 @@ export async function report(result: Result, { args, path, project, scenario, ea
   const input = { ...outcome, explanation, ...(showsDetails(args) ? await specStateOf(outcome, project.catalogue) : {}), reproduce };
   const { html: page } = args;
   const withoutPage =
-    page === undefined ? undefined : await errorOf(writeFailurePage(page, { outcome, explanation, caseKind: 'shrunk', fromSeed: shrunk.fromSeed }, project));
+    page === undefined
+      ? undefined
+      : await errorOf(writeFailurePage(page, { outcome, explanation, caseKind: 'shrunk', fromSeed: shrunk.fromSeed }, project));
   const ofPage = page === undefined || withoutPage !== undefined ? '' : pageText(page);
   early.end();
   if (args.json) printJson(documentOf(shrunk, rows, input, path));
@@ -63,7 +65,7 @@ export async function report(result: Result, { args, path, project, scenario, ea
 }
 
 function documentOf(shrunk: Shrunk, rows: readonly Necessity[], input: RunReportInput, path: string): string {
-  const { fromSeed, from, to, runs, cutShort, patienceMicros } = shrunk;
+  const { fromSeed, from, to, runs, cutShort } = shrunk;
   const necessity = rows.map(({ kind, what, verdict, failsAlike, failing }) => ({
     kind,
     what,
@@ -83,7 +85,6 @@ function documentOf(shrunk: Shrunk, rows: readonly Necessity[], input: RunReport
     minimal: cutShort === undefined,
     cutShort: cutShort ?? null,
     necessity,
-    patienceMicros,
     saved: path,
     reproduce: input.reproduce,
     case: shrunk.case,

@@ -11,6 +11,7 @@ import { Gathered } from '../../campaigns/storm/gathered.js';
 import type { Plan } from '../../campaigns/storm/plan.js';
 import { Store, type StoredBatch } from '../../campaigns/storm/store.js';
 import { refuseForeignReports } from '../../campaigns/storm/write-reports.js';
+import { stormSetting } from '../../pages/storm-file.js';
 import { printError } from '../../output/print.js';
 import { exploreFirst } from '../../spec-checking/conformance/explore-first.js';
 import { StormBudget } from './budget.js';
@@ -61,6 +62,8 @@ export async function beginOrResume(joined: Joined): Promise<Begun> {
     else if (shared !== undefined) kept.push(batch);
   });
   gathered.keepIn(store);
+  // Also now, for the report of a storm that is killed.
+  if (!args.resume) await store?.keepSetting(await stormSetting(plan.scenarios, project));
   if (store?.caveat !== undefined) printError(`--resume: ${store.caveat.text}`);
   await exploreFirst(signal, project.catalogue);
   if (shared !== undefined) await handIn(kept, gathered, shared);

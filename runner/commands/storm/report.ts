@@ -19,7 +19,7 @@ import { printJson, printText } from '../../output/print.js';
 import { printableStorm } from '../../output/printable-reporters.js';
 import { ProgressLines } from '../../output/progress-lines.js';
 import { ownStream } from '../../output/program-output.js';
-import { writeStormPage } from '../../pages/storm-file.js';
+import { stormSetting, writeStormPage } from '../../pages/storm-file.js';
 import { pageText, wantsColour } from '../flags.js';
 import type { Begun } from './begin.js';
 import type { Examined } from './examine.js';
@@ -85,8 +85,6 @@ export async function printReport(report: StormReport, examined: Examined, { arg
   if (unwritten !== undefined) throw unwritten;
 }
 
-const SHRINKING = 'shrinking the failures, which can take minutes; --no-shrink leaves that out';
-
 /** With --out: writes the reports, and the smallest failure of each group. */
 export async function saveReport(report: StormReport, storm: Begun): Promise<void> {
   const { args, plan, project, acceptance, gathered, shared, store, workers } = storm;
@@ -97,18 +95,23 @@ export async function saveReport(report: StormReport, storm: Begun): Promise<voi
   const shrinkers = shared === undefined ? undefined : new Shrinkers(shared);
   const examples = gathered.tally.examples({ plan, catalogue, acceptance });
   const progress = new ProgressLines(args.json);
-  progress.doing(() => (args.shrink ? SHRINKING : 'saving the failures'));
+  const work = args.shrink ? 'shrinking the failures, which --no-shrink leaves out' : 'saving the failures';
+  let runs = 0;
   const saved = await saveFailures(store.path('failures'), plan, examples, {
     ...project.workers,
     catalogue,
     moduleOf: project.moduleOf,
     commandOf: commandsOf(storm),
+    onGroup: (index, groups) => progress.doing(() => `${work}: group ${index + 1} of ${groups}, ${counted(runs, 'run')} so far`),
+    onRun: () => void runs++,
     signal,
     ...(args.shrink ? { shrinkWorkers: workers } : {}),
     ...(shrinkers === undefined ? {} : { claims: (example) => shrinkers.claims(example) }),
   }).finally(() => progress.end());
   const commands = saved.map((path, at) => replayCommandOf(path, project.moduleOf(examples[at]?.scenario ?? '')));
-  const index = await writeStormPage(store.folder, report, project);
+  const setting = await stormSetting(plan.scenarios, project, store.folder);
+  await store.keepSetting(setting);
+  const index = await writeStormPage(store.folder, report, { project, setting, sources: [store.folder] });
   if (!args.json) printText(`${savedText(store.folder, commands, [...(shrinkers?.others ?? [])], signal.aborted)}${pageText(index)}`);
 }
 

@@ -32,6 +32,8 @@ const ENDS: ReadonlySet<string> = new Set(['kill', 'crash', 'exit']);
 /** A library for locks or caches, which the user's code calls, sends from about this many lines. */
 const LINES_OF_LIBRARY_CALL_MAX = 2;
 const NOTES_MAX = 50_000;
+const FAILS: ReadonlySet<string> = new Set(['check.failed', 'crash']);
+const CHECKED_MAX = 100;
 
 export class Recording implements CallTracker {
   readonly origins = new CallOrigins();
@@ -55,6 +57,8 @@ export class Recording implements CallTracker {
   /** Those of the last event. */
   #notes: Note[] = [];
   #noted = 0;
+  /** See `readsData`. Of the current step. */
+  #checked: (() => readonly string[])[] = [];
 
   constructor(describeMessage?: DescribeMessage) {
     this.#messages = new OwnMessages(describeMessage);
@@ -88,6 +92,7 @@ export class Recording implements CallTracker {
 
   runs(event: { readonly at: Micros }): void {
     this.#command = undefined;
+    this.#checked = [];
     this.origins.runs(event);
     this.onTurn?.(this.origins.turn);
   }
@@ -141,6 +146,10 @@ export class Recording implements CallTracker {
     if (this.#last !== undefined) observe(this.#last, { outputOf: node });
   }
 
+  readsData(names: () => readonly string[]): void {
+    if (this.#checked.push(names) > CHECKED_MAX) this.#checked.shift();
+  }
+
   usesFile(node: NodeId, operation: string, path: string): void {
     const kind = FILE_NOTES[operation];
     const words = `${DISK_VERBS[operation]} ${path}`;
@@ -162,6 +171,7 @@ export class Recording implements CallTracker {
   }
 
   usesKey(key: string, use: 'read' | 'write' | { readonly expiredMicros: Micros }): void {
+    if (use === 'read' && this.#command === undefined) return this.readsData(() => [`key ${key}`]);
     if (typeof use === 'string') return this.#command?.uses.uses(key, use === 'write');
     const [at, node] = [this.origins.now - use.expiredMicros, running()?.node ?? ''];
     this.#note({ at, node, kind: 'expiry', words: `the key ${key} expires`, writes: [`key ${key}`] });
@@ -177,6 +187,8 @@ export class Recording implements CallTracker {
     const { node, body } = event;
     [this.#last, this.#notes] = [event, []];
     this.#steps.after(event);
+    if (FAILS.has(body.type) && this.#checked.length > 0)
+      observe(event, { checked: this.#checked.toReversed().flatMap((names) => names()) });
     if (node === '' || body.type === 'deliver') return;
     if (body.type === 'send') return this.#recordSend(event);
     if (body.type === 'kill' || body.type === 'pause')

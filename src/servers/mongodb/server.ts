@@ -8,7 +8,7 @@ import { NotReadyError, type ServerProgram } from '../../simulation-api/sim.js';
 import { lockstepOf, lockstepProgram } from '../lockstep/host.js';
 import type { Schema } from '../schema/schema.js';
 import { type Document, isDocument, unpack } from './bson.js';
-import { batchOf, failureOf, type Reply } from './commands.js';
+import { batchOf, collectionsOf, type Command, failureOf, type Reply } from './commands.js';
 import { product } from './product.js';
 import type { MongodbRelay } from './relay/contract.js';
 import { extended, plain } from './values.js';
@@ -61,6 +61,8 @@ class Checks {
 
   run(command: Document, database: string | undefined): Reply {
     const [reply = {}] = unpack(this.#replyTo(JSON.stringify(extended(command)), database ?? ''));
+    const readCollections = (): readonly string[] => collectionsOf(command as Command).reads.map((name) => `collection ${name}`);
+    lockstepOf<MongodbRelay>(this.#handle).process.calls?.readsData?.(readCollections);
     const failure = failureOf(reply);
     if (failure === undefined) return plain(reply) as Reply;
     throw Object.assign(new Error(failure.errmsg), { code: Number(failure.code) });

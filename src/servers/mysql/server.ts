@@ -8,9 +8,10 @@ import { NotReadyError, type ServerProgram } from '../../simulation-api/sim.js';
 import { lockstepOf, lockstepProgram } from '../lockstep/host.js';
 import type { QueryOptions } from '../postgres/server.js';
 import type { Schema } from '../schema/schema.js';
+import { tablesOf } from '../sql-text.js';
 import type { MysqlRelay, Queried } from './contract.js';
 import { product } from './product.js';
-import { codeOf, literalOf, withLiterals } from './sql-text.js';
+import { codeOf, literalOf, standardSql, withLiterals } from './sql-text.js';
 
 export interface MysqlOptions {
   /** 3306 when left out. */
@@ -49,6 +50,7 @@ function methodsOf(handle: HostHandle<unknown>): Pick<MysqlMethods, 'query'> {
 
   function answerTo(sql: string, database: string | null): Queried {
     const lockstep = lockstepOf<MysqlRelay>(handle);
+    lockstep.process.calls?.readsData?.(() => tablesOf(standardSql(sql)).reads);
     const code = codeOf(sql);
     const isRepeatable = IS_SELECT.test(code) && !VARIES.test(code);
     if (answeredAtStep !== lockstep.steps || !IS_SELECT.test(code)) answers.clear();

@@ -22,6 +22,7 @@ import type { Place } from '../schema/program.js';
 import { migrationSetup } from './setup/migration.js';
 import { PreparedCluster } from './setup/prepared-clusters.js';
 import { checkSchema, isProgram, type Schema, scriptsOf } from '../schema/schema.js';
+import { tablesOf } from '../sql-text.js';
 import { scriptSetup } from './setup/scripts.js';
 
 const PORT = 5_432;
@@ -176,6 +177,7 @@ export function postgres(options: PostgresOptions = {}): ServerProgram<PostgresM
         if (!handle.isUp && host.process?.tcp.isListening() !== true) server.recover();
         if (queryOptions.database === undefined && server.provided.size > 1) host.process?.caveat(severalDatabases(handle.name));
         if (needsLocale(sql)) host.process?.caveat(OWN_COLLATION);
+        if (queryOptions[SESSION] === undefined) host.process?.calls?.readsData?.(() => tablesOf(sql).reads);
         return server.query(sql, values, queryOptions.database, queryOptions[SESSION]) as Row[];
       },
     };

@@ -1,7 +1,8 @@
 /**
  * Corrects the causes of a recorded trace. While a run lasts, the cause of an event is the one before it in the same step, or the one that
  * scheduled the step. A process may work on several actors in one step, or wait with one for another, so that event may concern another
- * actor. And a node that starts again does so because it ended, whatever else happened when its start was scheduled.
+ * actor. And a node that starts again does so because it ended, whatever else happened when its start was scheduled. A request times out because
+ * of its lost message, whatever happened when its timer was set.
  */
 import type { TraceEvent } from '../../core/trace.js';
 
@@ -26,6 +27,7 @@ export function correctCauses(trace: readonly TraceEvent[]): readonly TraceEvent
   /** The latest event of each actor, by incarnation of a node. */
   const latest = new Map<string, Map<unknown, number>>();
   const ends = new Map<string, number>();
+  const requests = new Map<string, number>();
   const at = (index: number): TraceEvent | undefined => corrected[index];
   for (const recorded of trace) {
     const { node, incarnation, body } = recorded;
@@ -35,7 +37,10 @@ export function correctCauses(trace: readonly TraceEvent[]): readonly TraceEvent
     const event = withActor(recorded, own);
     const actor = actorOf(event);
     let { cause } = event;
+    const request = (): string => `${place} ${String(Reflect.get(body, 'request'))}`;
+    if (body.type === 'request') requests.set(request(), event.index);
     if (body.type === 'boot') cause = ends.get(node) ?? -1;
+    else if (body.type === 'request.failed') cause = causeOfFailure(event, requests.get(request()), corrected);
     else if (actor !== undefined) {
       const isForeign = (other: TraceEvent): boolean => other.node === node && actorOf(other) !== undefined && !hasCommonName(event, other);
       let before = at(cause);
@@ -47,6 +52,23 @@ export function correctCauses(trace: readonly TraceEvent[]): readonly TraceEvent
     if (ENDS.has(body.type)) ends.set(node, event.index);
   }
   return corrected;
+}
+
+/** A failure whose cause precedes its request comes from a timer. It follows from the last packet of that request that was lost, or else from the request. */
+function causeOfFailure({ cause, node }: TraceEvent, request: number | undefined, earlier: readonly TraceEvent[]): number {
+  if (request === undefined || cause > request) return cause;
+  const followsRequest = (event: TraceEvent): boolean => {
+    let { index } = event;
+    while (index > request) index = earlier[index]?.cause ?? -1;
+    return index === request;
+  };
+  for (let index = earlier.length - 1; index > request; index--) {
+    const event = earlier[index] as TraceEvent; // within the list
+    const { body } = event;
+    const isOwnLoss = body.type === 'lose' && [Reflect.get(body, 'from'), Reflect.get(body, 'to')].includes(node);
+    if (isOwnLoss && followsRequest(event)) return index;
+  }
+  return request;
 }
 
 /** Adds to a database commit the actor for which the process committed: the latest one whose name is in a key. */

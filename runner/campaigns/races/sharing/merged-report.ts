@@ -8,6 +8,7 @@ import { parseJson, readText } from '../../../../src/text/text-file.js';
 import { moduleFor, replayCommandOf } from '../../../cases/case-module.js';
 import { writeResult } from '../../../files/write-whole.js';
 import { acceptedPathOf, readAccepted } from '../../../files/accepted.js';
+import { writeRacesPages } from '../../../pages/races-files.js';
 import { type Accepted, reportOf, type Saved } from '../report-of.js';
 import { casePathOf, makeDirectory, writeReport } from '../reporting.js';
 import { firstDifference, SAME_SEARCH } from './identity.js';
@@ -89,7 +90,7 @@ async function acceptedFor([{ searched, accepted }]: Shards): Promise<Accepted> 
   return new Map(current.map(([id, reason]) => [storedIdOf(id), reason]));
 }
 
-/** Throws UsageError unless all directories are shards of one search. @param out gets the cases, report.json and junit.xml */
+/** Throws UsageError unless all directories are shards of one search. @param out gets the cases, their pages, report.json and junit.xml */
 export async function mergedReport(directories: readonly string[], out: string | undefined, writes: LaterErrors): Promise<RacesReport> {
   if (out !== undefined && directories.some((directory) => resolve(directory) === resolve(out)))
     throw new UsageError(`--out '${out}' is the directory of a shard, whose cases would be overwritten; name another one`);
@@ -102,5 +103,6 @@ export async function mergedReport(directories: readonly string[], out: string |
   if (out === undefined) return reportOf(searched, findings, accepted);
   const report = reportOf(searched, await copiedTo(out, findings, file, writes), accepted);
   await writes.attempt(writeReport(out, report));
+  await writes.attempt(writeRacesPages(out, report).then(() => undefined));
   return report;
 }

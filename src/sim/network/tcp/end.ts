@@ -34,6 +34,8 @@ export interface Stacks extends Wire {
   forget(end: End): void;
   /** Emits the event of sent data. */
   traceSent(from: End, bytes: Uint8Array): void;
+  /** A client gets a response after this wait. */
+  responded(end: End, waitedMicros: Micros): void;
 }
 
 interface Write {
@@ -478,6 +480,7 @@ export class End implements TcpConnection, OutboxOwner, Probed {
     if (received === undefined) return;
     const { item, cause } = received;
     if (cause !== undefined) host.cause = cause;
+    if (this.wait !== undefined && item.kind === 'data') this.#tcp.responded(this, host.now() - this.wait.since);
     this.wait = undefined;
     // First, because the program may throw.
     this.#deliverLater();

@@ -2,6 +2,7 @@
  * TCP between simulated machines: ports, listeners, the handshake, and what happens to connections when a process ends or a machine loses power.
  * Its packets travel on the network, so faults act on them as on any other message.
  */
+import { isUsualWait } from '../../../core/observed.js';
 import { type Micros, type NodeId, PortError, type Random } from '../../../core/ports.js';
 import type { ListenOptions, TcpAddress, TcpConnection, TcpHandler, TcpListener, TcpPort, TcpStack } from '../../../core/tcp.js';
 import type { Host, Incarnation, PacketLink } from '../../kernel/host.js';
@@ -23,6 +24,8 @@ export interface TcpOptions {
 /** A shorter wait at the end of a run is ordinary traffic. */
 const WAIT_MICROS_MIN: Micros = 1_000_000;
 const WAITS_SHOWN = 5;
+
+const routeOf = ({ owner, remote }: End): string => `${owner.node} ${remote.node}:${remote.port}`;
 
 interface Listening extends TcpListener, ListenOptions {
   readonly owner: Incarnation;
@@ -58,6 +61,8 @@ export class SimTcp implements Stacks {
   readonly hasPower: TcpOptions['hasPower'];
   readonly closedPorts = new ClosedPorts();
   readonly #onListen: TcpOptions['onListen'];
+  /** By client and server: the latest long wait that has ended with a response. */
+  readonly #longWaits = new Map<string, Micros>();
   readonly #machines = new Map<NodeId, Ports>();
   #segments = 0;
 
@@ -107,12 +112,20 @@ export class SimTcp implements Stacks {
     }
   }
 
+  responded(end: End, waitedMicros: Micros): void {
+    if (waitedMicros >= WAIT_MICROS_MIN) this.#longWaits.set(routeOf(end), waitedMicros);
+  }
+
+  #isUsualWait(end: End, now: Micros): boolean {
+    return isUsualWait(now - (end.wait?.since ?? now), this.#longWaits.get(routeOf(end)));
+  }
+
   /** One sentence for each client that waits for a response, those that have waited longest first. */
   waiting(): string[] {
     const now = this.host.now();
     const waits = [...this.#machines.values()]
       .flatMap(({ ends }) => [...ends])
-      .filter((end) => !isOneWay(end) || end.silence !== 'it has sent nothing')
+      .filter((end) => end.silence !== 'it has sent nothing' || !(isOneWay(end) || this.#isUsualWait(end, now)))
       .flatMap((end) => (end.isOpen && end.wait !== undefined && now - end.wait.since >= WAIT_MICROS_MIN ? [{ end, ...end.wait }] : []));
     return waits
       .sort((one, other) => one.since - other.since)
