@@ -5,7 +5,7 @@ import type { Case, Run } from '../../src/core/run.js';
 import { hostsOf } from '../../src/core/scenario-mode.js';
 import { placeOf } from '../../src/node/places/place.js';
 import type { Expected } from '../cases/expected.js';
-import type { Horizon, Moment, Stall } from './horizon.js';
+import type { Horizon, Moment } from './horizon.js';
 import { haveLikeSignatures, signatureOf } from './signature.js';
 
 export interface CaseVerdict extends Expected {
@@ -20,8 +20,8 @@ export interface CaseVerdict extends Expected {
   readonly work?: number | undefined;
   /** A horizon has ended the run before any failure. It counts as a pass, but might have failed later. */
   readonly isCut?: true;
-  /** See `Moment.patience`. */
-  readonly stall?: Stall;
+  /** It was cut because it had not converged within `Moment.patienceMicros`. */
+  readonly isStalled?: true;
   /** A digest of what the failure says, with its values. Absent for a pass. */
   readonly wording?: string;
   /** Only one check has judged the run, so another one might have failed first. `effects` says nothing then. */
@@ -64,11 +64,10 @@ const wordingOf = ({ violations: [first], reason = '' }: FailedRun): string =>
   shortDigest(first === undefined ? reason.split('\n    at ', 1) : [first.expected, first.seen]);
 
 /** The verdict of a run that had this horizon, if any. */
-export function verdictWithin(verdict: CaseVerdict, horizon: Horizon | undefined): CaseVerdict {
-  const stall = horizon?.stallOf(verdict.verdict);
-  const cut = { verdict: 'pass', invariant: null, signature: 'pass', isCut: true } as const;
-  return { ...verdict, ...(horizon?.isPassed === true && cut), ...(stall && { stall }) };
-}
+export const verdictWithin = (verdict: CaseVerdict, horizon: Horizon | undefined): CaseVerdict =>
+  horizon?.isPassed === true
+    ? { ...verdict, verdict: 'pass', invariant: null, signature: 'pass', isCut: true, ...(horizon.isStalled && { isStalled: true }) }
+    : verdict;
 
 /** Without a violation, the verdict is the check. */
 export function failedCheckOf({ verdict, violations: [first], reason = '', thrown, case: run }: FailedRun): FailedCheck {

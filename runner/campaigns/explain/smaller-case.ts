@@ -46,8 +46,7 @@ export async function smallerCase(run: Run, options: SmallerOptions): Promise<Sh
       record,
       async judgeCandidate(one, soonAfter, onlyCheck) {
         if (msLeft() <= 0) throw new OutOfTime();
-        // A failure to converge runs once more to its bound, whatever that costs.
-        return judge(one, { soonAfter, onlyCheck }, false, { work: Math.max(work.left, 2 * run.events), busyMs: msLeft() });
+        return judge(one, { soonAfter, onlyCheck }, false, { work: work.left, busyMs: msLeft() });
       },
     },
     confirm: (one) => judge(one, {}),

@@ -7,7 +7,8 @@ import type { Case } from '../../../src/core/run.js';
 import { canonical } from '../../../src/core/trace.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
 import { checkOf, failsAlike } from '../../runs/case-verdict.js';
-import type { Moment, Stall } from '../../runs/horizon.js';
+import type { Moment } from '../../runs/horizon.js';
+import type { WorkBudget } from '../../runs/work.js';
 import type { Bounds } from './shrinking.js';
 
 /** Runs one case. See `Variation` for the arguments that save time. */
@@ -23,16 +24,25 @@ export type Extent = 'whole' | 'until-failure' | 'screened';
 export const isFinal = (verdict: CaseVerdict | undefined): verdict is CaseVerdict =>
   verdict !== undefined && verdict.isCut !== true && verdict.isScreened !== true;
 
+/** For a failure to converge, whose runs last until a distant bound. Candidates run without the other checks. */
+export interface Trust {
+  /** A candidate that has not converged after so much healing or reading back is taken. Without it, candidates run to the bound. */
+  readonly patienceMicros?: Micros;
+  /** For those candidates, in addition to the bounds. */
+  readonly work?: WorkBudget;
+}
+
 export class Minimiser {
+  best: Case;
   verdict: CaseVerdict;
   /** Cases run so far. */
   runs = 0;
   /** By the canonical form of the case. */
   readonly verdicts = new Map<string, CaseVerdict>();
-  /** The last case that has failed alike, and those that were taken after it although they had ended early. */
-  #taken: Case[];
-  #stall: Stall | undefined;
-  #patience: Moment['patience'];
+  /** The last best case that has failed to its end, with all checks. */
+  #confirmed: Case;
+  /** Set within `onTrust`. */
+  #trust: Trust | undefined;
   readonly #judge: Judge;
   readonly #isValid: (run: Case) => boolean;
   readonly #atOnce: number;
@@ -47,7 +57,8 @@ export class Minimiser {
     bounds: Bounds,
     isValid: (run: Case) => boolean = () => true,
   ) {
-    this.#taken = [from];
+    this.best = from;
+    this.#confirmed = from;
     this.verdict = verdict;
     // A candidate that equals the best case would always be taken again.
     this.verdicts.set(canonical(from), verdict);
@@ -55,10 +66,6 @@ export class Minimiser {
     this.#isValid = isValid;
     this.#atOnce = atOnce;
     this.#bounds = bounds;
-  }
-
-  get best(): Case {
-    return this.#taken.at(-1) as Case; // never empty
   }
 
   /** Whether a bound is reached. */
@@ -70,7 +77,7 @@ export class Minimiser {
   /** Takes the first candidate that fails in the same way. Candidates are made only when they are needed. */
   async takeFirst(candidates: Iterable<Case>, extent: Extent = 'until-failure'): Promise<boolean> {
     const { end } = this.verdict;
-    const soonAfter = extent === 'whole' ? undefined : end && { ...end, patience: this.#patience };
+    const soonAfter = extent === 'whole' ? undefined : end && { ...end, patienceMicros: this.#trust?.patienceMicros };
     const hasRun = (key: string): boolean => this.verdicts.has(key) && (extent !== 'whole' || isFinal(this.verdicts.get(key)));
     const waiting = candidates[Symbol.iterator]();
     for (;;) {
@@ -80,66 +87,53 @@ export class Minimiser {
         if (done === true) break;
         if (!hasRun(canonical(value)) && this.#isValid(value)) batch.push(value);
       }
-      if (batch.length === 0 || this.exhausted) return false;
+      if (batch.length === 0 || this.exhausted || this.#trust?.work?.isSpent === true) return false;
       const verdicts = await Promise.all(batch.map((candidate) => this.#verdictOf(candidate, soonAfter, extent)));
       this.runs += batch.length;
       for (const [index, candidate] of batch.entries()) {
         const verdict = verdicts[index] as CaseVerdict; // one for each of the batch
         this.verdicts.set(canonical(candidate), verdict);
         this.#bounds.work?.spend(verdict.work);
+        this.#trust?.work?.spend(verdict.work);
         if (this.#takes(candidate, verdict)) return true;
       }
     }
   }
 
   #takes(candidate: Case, verdict: CaseVerdict): boolean {
-    if (failsAlike(this.verdict, verdict)) {
-      this.verdict = verdict;
-      this.#taken = [candidate];
-    } else if (this.#stallsAlike(verdict)) this.#taken.push(candidate);
+    const isAlike = failsAlike(this.verdict, verdict);
+    if (isAlike && verdict.isScreened !== true) [this.#confirmed, this.verdict] = [candidate, verdict];
+    if (isAlike || verdict.isStalled === true) this.best = candidate;
     return this.best === candidate;
   }
 
-  /** A run that is merely slow mostly lacks some of the repetitions that keep the failing one from converging. */
-  #stallsAlike({ stall }: CaseVerdict): boolean {
-    const failing = this.#stall;
-    return failing !== undefined && stall?.phase === failing.phase && failing.repeats.every((type) => stall.recent.includes(type));
-  }
-
   /**
-   * For a failure to converge, whose runs last until a distant bound. From now on, a candidate ends after so much time in the phase that does not
-   * end, and is taken if it repeats all that the failure repeats. Call `confirm` afterwards.
+   * Runs a pass that takes candidates on trust, and then its result to the end, with all checks. Undoes the pass unless that fails alike.
+   * @returns whether the pass has made the case smaller; undefined if it was undone.
    */
-  async endEarly(micros: Micros): Promise<void> {
-    const { end } = this.verdict;
-    this.#stall ??= (await this.#judge(this.best, end && { ...end, patience: { micros } }, checkOf(this.verdict))).stall;
-    this.#patience = this.#stall && { phase: this.#stall.phase, micros };
-    for (const [key, { isCut }] of this.verdicts) if (isCut === true) this.verdicts.delete(key);
-  }
-
-  /**
-   * Runs the best case with the full bound, if it has ended early. If it does not fail alike, bisects the cases that led to it.
-   * @returns whether the best case has stayed
-   */
-  async confirm(judge: (run: Case) => Promise<CaseVerdict>): Promise<boolean> {
+  async onTrust(trust: Trust, pass: () => Promise<boolean>, confirm: (run: Case) => Promise<CaseVerdict>): Promise<boolean | undefined> {
+    const before = this.best;
+    this.#trust = trust;
+    const passing = pass();
+    // A pass that a deadline ends keeps what it has found.
+    await passing.catch(() => undefined);
+    this.#trust = undefined;
     const { best } = this;
-    let open = this.#taken.splice(1);
-    for (let nth = open.length - 1; open.length > 0; nth = open.length >> 1) {
-      const candidate = open[nth] as Case; // `nth` is within the list
-      const verdict = await judge(candidate);
+    this.best = this.#confirmed;
+    for (const [key, { isStalled }] of this.verdicts) if (isStalled === true) this.verdicts.delete(key);
+    if (best !== this.#confirmed) {
+      const verdict = await confirm(best);
       this.runs++;
-      this.verdicts.set(canonical(candidate), verdict);
-      open = this.#takes(candidate, verdict) ? open.slice(nth + 1) : open.slice(0, nth);
+      this.verdicts.set(canonical(best), verdict);
+      this.#takes(best, verdict);
     }
-    return this.best === best;
+    await passing;
+    return this.best === best ? best !== before : undefined;
   }
 
   async #verdictOf(candidate: Case, soonAfter: Moment | undefined, extent: Extent): Promise<CaseVerdict> {
-    const verdict = await this.#judge(
-      candidate,
-      soonAfter,
-      extent === 'screened' || this.#patience !== undefined ? checkOf(this.verdict) : undefined,
-    );
+    if (this.#trust !== undefined) return this.#judge(candidate, soonAfter, checkOf(this.verdict));
+    const verdict = await this.#judge(candidate, soonAfter, extent === 'screened' ? checkOf(this.verdict) : undefined);
     // Another check may fail before this one.
     return verdict.isScreened === true && failsAlike(this.verdict, verdict) ? this.#judge(candidate, soonAfter) : verdict;
   }

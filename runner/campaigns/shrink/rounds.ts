@@ -1,7 +1,5 @@
 /** Applies the shrinking passes in rounds, until none of them makes the case smaller. */
 import type { Scenario } from '../../../src/core/scenario.js';
-import type { Micros } from '../../../src/core/ports.js';
-import { SECOND } from '../../../src/core/time.js';
 import type { Case } from '../../../src/core/run.js';
 import { whyRefused } from '../../cases/case-check.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
@@ -9,9 +7,7 @@ import { OutOfTime } from './deadline.js';
 import { Minimiser } from './minimiser.js';
 import { COARSE_PASSES, DECISIONS_PASS, FINE_PASSES, type NamedPass, SEEDS_PASS } from './passes.js';
 import type { ShrinkOptions, Shrunk, Sizes } from './shrinking.js';
-
-/** Most runs that converge at all do so within the first of these after healing. The next is for a result that has converged later. */
-const PATIENCES_MICROS: readonly Micros[] = [30 * SECOND, 120 * SECOND];
+import { Stalls } from './stalls.js';
 
 /** Resolves to the smallest case found, also when it is interrupted. That is the original case when nothing can be left out. */
 export async function shrink(given: Case, verdict: CaseVerdict, options: ShrinkOptions): Promise<Shrunk> {
@@ -22,8 +18,12 @@ export async function shrink(given: Case, verdict: CaseVerdict, options: ShrinkO
   // `replay` must open the result. A case that it would refuse already can still become smaller.
   const isValid = opens(from) ? opens : undefined;
   const minimiser = new Minimiser(from, verdict, (...args) => pool.judgeCandidate(...args), pool.workers, bounds, isValid);
+  const stalls = verdict.verdict === 'liveness' ? new Stalls(minimiser, confirm) : undefined;
+  // Runs that do not converge are too long to try many seeds, or to record their decisions.
+  const isThorough = !keepsSeed && stalls === undefined;
   const simplify = async ([name, pass]: NamedPass): Promise<boolean> => {
-    const taken = await pass(minimiser, { scenario, faults, record: (run) => pool.record(run) });
+    const apply = (): Promise<boolean> => pass(minimiser, { scenario, faults, record: (run) => pool.record(run) });
+    const taken = await (stalls?.simplify(name, apply) ?? apply());
     if (taken) onStep?.(name, sizesOf(minimiser.best, scenario), minimiser.runs);
     return taken;
   };
@@ -32,28 +32,19 @@ export async function shrink(given: Case, verdict: CaseVerdict, options: ShrinkO
     for (const pass of passes) taken = (await simplify(pass)) || taken;
     return taken;
   };
-  // Runs that do not converge are too long to try many seeds, or to record their decisions.
-  const isThorough = !keepsSeed && verdict.verdict !== 'liveness';
-  const search = async (): Promise<void> => {
-    // Recorded decisions fit only this very case, so only the decisions can still be simplified.
-    let simpler = from.strategy.kind !== 'replay';
+  // Recorded decisions fit only this very case, so only the decisions can still be simplified.
+  const wasRecorded = from.strategy.kind === 'replay';
+  let isOverdue = false;
+  let simpler = !wasRecorded;
+  try {
     while (simpler) {
       while (await round(COARSE_PASSES));
       simpler = (await round(FINE_PASSES)) || (isThorough && (await simplify(SEEDS_PASS)));
     }
     if (isThorough) await simplify(DECISIONS_PASS);
-  };
-  let isOverdue = false;
-  const stop = (error: unknown): void => {
-    isOverdue ||= error instanceof OutOfTime;
-    if (!(error instanceof OutOfTime) && signal?.aborted !== true) throw error;
-  };
-  let isConfirmed = false;
-  for (const patienceMicros of PATIENCES_MICROS) {
-    if (isConfirmed || isOverdue || minimiser.exhausted || signal?.aborted === true) break;
-    if (verdict.verdict === 'liveness') await minimiser.endEarly((from.quietMicros ?? 0) + patienceMicros).catch(stop);
-    await search().catch(stop);
-    isConfirmed = (await minimiser.confirm(confirm).catch(stop)) === true;
+  } catch (error) {
+    isOverdue = error instanceof OutOfTime;
+    if (!isOverdue && signal?.aborted !== true) throw error;
   }
   return {
     case: minimiser.best,
@@ -63,7 +54,7 @@ export async function shrink(given: Case, verdict: CaseVerdict, options: ShrinkO
     to: sizesOf(minimiser.best, scenario),
     runs: minimiser.runs,
     verdicts: minimiser.verdicts,
-    cutShort: signal?.aborted === true ? 'interrupted' : minimiser.exhausted || isOverdue || !isConfirmed ? 'bound' : undefined,
+    cutShort: signal?.aborted === true ? 'interrupted' : minimiser.exhausted || isOverdue || stalls?.isCutShort === true ? 'bound' : undefined,
   };
 }
 
