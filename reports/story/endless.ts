@@ -3,7 +3,7 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { hasTrait, linksOf } from '../meanings.js';
 import { plainWords } from '../plain-events.js';
 import { counted } from '../text.js';
-import { IMPORTANCE, importanceOf, isPacket } from './importance.js';
+import { errorTextOf } from './errors.js';
 
 const NAMED_MAX = 3;
 const TURNS_MIN = 3;
@@ -40,8 +40,10 @@ function endlessOf(work: readonly TraceEvent[], trace: readonly TraceEvent[]): E
   const [first, previous, last] = [turns[0], turns.at(-2), turns.at(-1)];
   if (turns.length < TURNS_MIN || first === undefined || previous === undefined || last === undefined) return undefined;
   if (last.at < (1 - SHARE) * endMicros || last.at - first.at < SHARE * endMicros) return undefined;
-  const turn = work.filter((event) => event.index >= previous.index && event.index < last.index && !isPacket(event));
-  const telling = turn.filter((event) => event === previous || importanceOf(event) >= IMPORTANCE.filling);
+  const turn = work.filter((event) => event.index >= previous.index && event.index < last.index);
+  const telling = turn.filter(
+    (event) => event === previous || hasTrait(event, 'part-of-write', 'retries') || errorTextOf(event) !== undefined,
+  );
   return { call: callBehind(work[0] ?? first, trace), turns, steps: telling.slice(0, STEPS_MAX) };
 }
 

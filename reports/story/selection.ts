@@ -131,7 +131,12 @@ export class Selection {
       this.endless.flatMap(eventsOf).map((event) => happenings.of(event)),
       WEIGHT.progress,
     );
-    if (hasSubjects) new Subjects(run, trace, this.unfinished, step?.index).weigh(this.weights, happenings);
+    if (this.endless.length > 0)
+      this.#weigh(
+        this.unfinished.map(({ begin }) => happenings.of(begin)),
+        WEIGHT.progress,
+      );
+    else if (hasSubjects) new Subjects(run, trace, this.unfinished, step?.index).weigh(this.weights, happenings);
     else this.#weigh(this.#working().slice(-RELATED_MAX), WEIGHT.related);
     if (this.trail !== undefined) weighTrail(this.trail, this.weights, this.#all, run.faults);
     if (!isGuessing) return;

@@ -23,9 +23,11 @@ export interface Necessity {
   readonly failing: number | null;
 }
 
-/** One row for each part, the known bug included. The first row is the complete case. */
+/** One row for each part, the known bug included. The first row is the complete case. Empty if that would take too long. */
 export async function necessities(shrunk: Shrunk, pool: CasePool, scenario: Scenario): Promise<readonly Necessity[]> {
-  const { case: run, verdict: failure } = shrunk;
+  const { case: run, verdict: failure, cutShort } = shrunk;
+  // Each part that it does not need would cost a run to the distant bound.
+  if (failure.verdict === 'liveness' && cutShort !== undefined) return [];
   // The last round of shrinking has run most of these cases.
   const known = (one: Case): CaseVerdict | undefined => shrunk.verdicts.get(canonical(one));
   const whole = async (one: Case): Promise<CaseVerdict> => [known(one)].find(isFinal) ?? pool.judge(one);

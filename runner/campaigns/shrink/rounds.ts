@@ -23,7 +23,7 @@ export async function shrink(given: Case, verdict: CaseVerdict, options: ShrinkO
   const isThorough = !keepsSeed && stalls === undefined;
   const simplify = async ([name, pass]: NamedPass): Promise<boolean> => {
     const apply = (): Promise<boolean> => pass(minimiser, { scenario, faults, record: (run) => pool.record(run) });
-    const taken = await (stalls?.simplify(name, apply) ?? apply());
+    const taken = await (stalls?.simplify(apply) ?? apply());
     if (taken) onStep?.(name, sizesOf(minimiser.best, scenario), minimiser.runs);
     return taken;
   };
@@ -54,7 +54,8 @@ export async function shrink(given: Case, verdict: CaseVerdict, options: ShrinkO
     to: sizesOf(minimiser.best, scenario),
     runs: minimiser.runs,
     verdicts: minimiser.verdicts,
-    cutShort: signal?.aborted === true ? 'interrupted' : minimiser.exhausted || isOverdue || stalls?.isCutShort === true ? 'bound' : undefined,
+    cutShort:
+      signal?.aborted === true ? 'interrupted' : minimiser.exhausted || isOverdue || stalls?.isCutShort === true ? 'bound' : undefined,
   };
 }
 

@@ -1,6 +1,6 @@
 /**
  * Shrinks a failure to converge, whose runs last until a distant bound. Candidates end early, and the result of each pass is confirmed with the
- * full bound. A run may also converge only after minutes. A pass that has taken such a run is undone, and gets a budget of long runs.
+ * full bound. A run may also converge only after minutes. A pass that has taken such a run is undone, and the search goes on with a budget of long runs.
  */
 import type { Micros } from '../../../src/core/ports.js';
 import type { Case } from '../../../src/core/run.js';
@@ -12,14 +12,13 @@ import type { Minimiser } from './minimiser.js';
 /** Most runs that converge at all do so within this time. */
 const PATIENCE_MICROS: Micros = 15 * SECOND;
 /** For the long runs of all passes. The first ones remove most. */
-const LONG_WORK = 60 * WORK_PER_SECOND;
+const LONG_WORK = 40 * WORK_PER_SECOND;
 
 export class Stalls {
   readonly #minimiser: Minimiser;
   readonly #confirm: (run: Case) => Promise<CaseVerdict>;
   readonly #work = new WorkBudget(LONG_WORK);
-  /** The names of the passes that were undone. */
-  readonly #misled = new Set<string>();
+  #isMisled = false;
 
   constructor(minimiser: Minimiser, confirm: (run: Case) => Promise<CaseVerdict>) {
     this.#minimiser = minimiser;
@@ -32,12 +31,12 @@ export class Stalls {
   }
 
   /** Resolves to true if the pass has made the best case smaller. */
-  async simplify(name: string, pass: () => Promise<boolean>): Promise<boolean> {
+  async simplify(pass: () => Promise<boolean>): Promise<boolean> {
     const minimiser = this.#minimiser;
     const patienceMicros = (minimiser.best.quietMicros ?? 0) + PATIENCE_MICROS;
-    const taken = this.#misled.has(name) ? undefined : await minimiser.onTrust({ patienceMicros }, pass, this.#confirm);
+    const taken = this.#isMisled ? undefined : await minimiser.onTrust({ patienceMicros }, pass, this.#confirm);
     if (taken !== undefined) return taken;
-    this.#misled.add(name);
+    this.#isMisled = true;
     return (await minimiser.onTrust({ work: this.#work }, pass, this.#confirm)) === true;
   }
 }

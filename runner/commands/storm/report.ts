@@ -102,7 +102,8 @@ export async function saveReport(report: StormReport, storm: Begun): Promise<voi
     catalogue,
     moduleOf: project.moduleOf,
     commandOf: commandsOf(storm),
-    onGroup: (index, groups) => progress.doing(() => `${work}: group ${index + 1} of ${groups}${runs === 0 ? '' : `, ${counted(runs, 'run')} so far`}`),
+    onGroup: (index, groups) =>
+      progress.doing(() => `${work}: group ${index + 1} of ${groups}${runs === 0 ? '' : `, ${counted(runs, 'run')} so far`}`),
     onRun: () => void runs++,
     signal,
     ...(args.shrink ? { shrinkWorkers: workers } : {}),
