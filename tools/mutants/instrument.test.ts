@@ -82,3 +82,11 @@ test('mutants have distinct keys, which outlast changes of other lines, and a dr
   expect(keys(inDrawnOrder(moved.mutants.toReversed(), 1))).toEqual(keys(inDrawnOrder(made.mutants, 1)));
   expect(keys(inDrawnOrder(made.mutants, 2))).not.toEqual(keys(inDrawnOrder(made.mutants, 1)));
 });
+
+test('a mutant that removes a call has a probe around that call', async () => {
+  const { probed, mutants, nextCounter } = await instrument('src/grade.ts', 'function grade(a: number[]) { a.push(1); a.pop(); }', 0);
+  const hits = new Uint32Array(nextCounter);
+  load(probed, probeFunctions(hits))([]);
+  const removal = mutants.find(({ original }) => original === 'a.push(1);');
+  expect(removal.differs.some((counter) => hits[counter] > 0)).toBe(true);
+});

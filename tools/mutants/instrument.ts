@@ -60,6 +60,8 @@ function isEligible(place: Place): boolean {
 function probedFor(place: Place): Node {
   const { node, parent } = place;
   if (node.type === 'ForStatement' || node.type === 'ArrowFunctionExpression') return node.body;
+  if (node.type === 'ExpressionStatement') return node.expression;
+  if (node.type === 'ThrowStatement') return node.argument;
   if (parent === undefined) return node;
   const isLink =
     parent.node.type === 'ChainExpression' ||
