@@ -6,25 +6,35 @@ import { faultsSentence, turningSentence } from './explanation-text.js';
 const impact = (id: string, effect: FaultImpact['effect']): FaultImpact => ({ id, effect, verdict: 'pass', invariant: null });
 const explanation: Explanation = { headline: '', events: [0, 1], related: [] };
 
-const needing = (labels: readonly string[], confirmed: readonly string[]) => ({
-  neededFaults: { labels, names: labels, others: 1, isSmallest: true, confirmed, confirmedNames: confirmed },
+const needing = (labels: readonly string[], more: object = {}) => ({
+  failsWithoutFaults: false,
+  neededFaults: {
+    labels,
+    names: labels,
+    others: 2,
+    isSmallest: true,
+    areEnough: false,
+    trials: [],
+    confirmed: [],
+    confirmedNames: [],
+    ...more,
+  },
 });
 
 test.each([
   [{ faultEffects: [] }, 'no fault had an effect before it'],
-  [needing([], []), 'it needs no fault'],
-  [needing(['a', 'b'], ['a', 'b']), 'it needs a and b, but not the other one'],
-  [needing(['a'], []), 'it depends on timing: this run fails with a, but other schedules have not shown a need for it'],
+  [{ ...needing([]), failsWithoutFaults: true }, 'it needs no fault'],
+  [needing([]), 'it does not happen without its 2 faults, but the same check fails without any single one of them'],
+  [needing([], { isSmallest: false }), 'it does not happen without its 2 faults'],
+  [needing(['a', 'b']), 'it needs a and b'],
+  [needing(['a'], { areEnough: true }), 'it needs a, but not the other 2'],
+  [needing([...'abcdefghi']), 'it needs a, b, c and 6 more'],
+  [needing(['a'], { trials: [{ name: 'a', failure: 'hang' }] }), 'it needs a. Without a, another failure appears: hang'],
   [
-    needing([...'abcdefghi'], []),
-    'it depends on timing: this run fails with a, b, c and 6 more, but other schedules have not shown a need for them',
+    needing(['a'], { trials: [{ name: 'a', isIncidental: true }] }),
+    'it needs a. Another schedule fails without a, so it may only shift the timing',
   ],
-  [
-    needing(['a', 'b'], ['b']),
-    'it needs b. The rest depends on timing: this run fails with a and b, but other schedules have not shown a need for more',
-  ],
-  [{ neededAbsences: ['late-join'] as const }, 'it depends on timing, or needs a node that joins late, but no injected fault'],
-  // One pass without a fault proves nothing.
+  [{ neededAbsences: ['late-join'] as const }, 'it needs a node that joins late, but no injected fault'],
   [{ faultEffects: [impact('a/x', 'verdict')], failsWithoutFaults: false }, undefined],
 ])('says which faults are needed, %#', (findings, sentence) => {
   expect(faultsSentence({ ...explanation, ...findings })).toBe(sentence);

@@ -98,7 +98,7 @@ test('a storm does not claim the profile swarm for simulations that kept their o
   expect(textOf({ profile: 'calm', ownFaults: true })).toContain(', profile calm');
 });
 
-test('the terminal says how many steps had each kind of fault, and names a few that had none', () => {
+test('--verbose says how many steps had each kind of fault, and names a few that had none', () => {
   const steps = {
     seen: 40,
     crashed: 33,
@@ -106,7 +106,7 @@ test('the terminal says how many steps had each kind of fault, and names a few t
     isolated: 9,
     neverHit: ['a', 'b', 'c', 'd', 'e'].map((host) => `${host}: start > timer 1 s`),
   };
-  expect(stormTerminal({ colour: false }).report({ ...clean, steps })).toMatch(/never hit +a: start > timer 1 s, and 4 more\n/);
+  expect(stormTerminal({ colour: false }).report({ ...clean, steps })).not.toMatch(/never hit|seen on servers/);
   const text = stormTerminal({ colour: false, verbose: true }).report({ ...clean, steps });
   expect(text).toMatch(/steps +40 seen on servers: 33 had a crash, 21 a pause, 9 an isolation\n/);
   expect(text).toMatch(/never hit +a: start > timer 1 s\n +b: .*\n +c: .*\n +and 2 more/);

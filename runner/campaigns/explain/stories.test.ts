@@ -570,3 +570,39 @@ test('a bug within one process shows its timers, aborts and file calls, in the o
   expect(story).toMatch(new RegExp(steps.join('.*\\n.*')));
   expect(Object.hasOwn(AbortSignal.prototype, 'dispatchEvent')).toBe(false);
 });
+
+test('a story shows the writes to the table that the failed check has read, and one of the later heartbeats', async () => {
+  const worker = programs({
+    'worker.js': `const client = new (require('pg').Client)({ host: 'db', user: 'postgres' });
+      client.connect().then(async () => {
+        await client.query('insert into t values (7, 70)');
+        for (let beat = 0; beat < 15; beat++) await client.query('update leases set beats = beats + 1');
+        await client.end();
+      });`,
+  })('worker.js');
+  const { story } = await report(async (sim) => {
+    const db = sim.host('db', postgres({ schema: `${SCHEMA}; create table leases as select 0 as beats` }));
+    await db.ready;
+    await sim.host('worker', worker).finished;
+    sim.assert(db.query('select from t').length === 0, 'a row is left');
+  });
+  expect(story).toContain('insert into t values (7, 70)');
+  expect(story.match(/update leases/g)).toHaveLength(1);
+});
+
+test.each([
+  ['returns as usual', Infinity, false],
+  ['has not returned for much longer', 2, true],
+])('a long poll that %s', async (_, responses, isBlamed) => {
+  const file = programs({
+    'queue.js': `let left = ${responses};
+      require('http').createServer((request, response) => left-- > 0 && setTimeout(() => response.end('{}'), 5000)).listen(80);`,
+    'worker.js': "(async () => { for (;;) await (await fetch('http://queue/')).text(); })();",
+  });
+  const { story } = await report(async (sim) => {
+    await sim.host('queue', file('queue.js')).listening();
+    sim.host('worker', file('worker.js'));
+    await sim.eventually('a mail is sent', () => false, { withinMs: 33_000 });
+  });
+  expect([/no timeout has ended/.test(story), /which has not responded/.test(story)]).toEqual([isBlamed, isBlamed]);
+});

@@ -47,3 +47,13 @@ test('nearby cases keep each operation and fault in its round', () => {
   expect(cases.some(({ chaosMicros }) => chaosMicros > saved.chaosMicros)).toBe(true);
   for (const run of cases) expect(roundsOf(run)).toEqual(roundsOf(saved));
 });
+
+test.each([
+  [3, true],
+  [20, false],
+])('a search whose time runs out after %i runs is too short to show a fix: %s', async (runs, isTooShort) => {
+  let left = runs;
+  const rerun = async () => ({ hasFired: true, verdict: { verdict: 'pass', work: 100 }, limited: left-- > 0 ? undefined : 'time' });
+  const found = await searchNearby({ case: drawn, expected: violated('durability') }, { scenario, faults, rerun });
+  expect(found).toMatchObject({ runs, isTooShort, tried: expect.stringContaining('the time ran out') });
+});

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { workload } from '../../../src/simulation-api/workloads/workload.js';
 import { draw } from '../../cases/draw.js';
-import { partsOf } from './necessity.js';
+import { partsOf } from './case-parts.js';
 import { shrunkText } from './shrunk-text.js';
 
 test('a shrunk workload names its operations without the numbers that were drawn for them', async () => {

@@ -1,10 +1,12 @@
 import { expect, test } from 'vitest';
 import type { Run } from '../../../../src/core/run.js';
 import { messageOf, signatureOf } from '../../../runs/signature.js';
+import { FORMER_SPELLING } from '../../../stored/accepted.js';
 import { resultOf } from '../seed-result.js';
 import { acceptingId } from './acceptance.js';
 import { formKindOf, kindOfSignature } from './kind.js';
 
+const OF_ANY_RUN = { faults: [], sometimes: {}, counts: {}, spec: {}, judgements: {} };
 const hosts = ['east', 'west', 'a'];
 const failing = (seen: string, invariant = 'check'): Run =>
   ({ verdict: 'violation', violations: [{ invariant, seen, nodes: ['test'] }], case: { workload: { hosts } } }) as unknown as Run;
@@ -88,4 +90,26 @@ test('a stored signature gives the same kind, whose name stays as users have acc
   const run = failing('east lacks 2, 3, which were acknowledged', 'every node has every element that was acknowledged or read');
   expect(formKindOf(run)).toBe('every-node-has-every-element-825be3c4');
   expect(kindOfSignature(signatureOf(run), run.violations[0]?.invariant ?? '', hosts)).toBe(formKindOf(run));
+});
+
+test.each([
+  ['खो गया: पैसा', 'खो गया: सूची'],
+  ['丢失: 钱', '丢失: 单'],
+  ['订单3丢失', '订单3重复'],
+  ['หาย: ที่', 'หาย: ดี'],
+])('%s and %s are two kinds, which shared their former id', (one, other) => {
+  const [first, second] = [one, other].map((seen) => resultOf({ ...failing(seen), ...OF_ANY_RUN }, 0));
+  expect(first.kind).not.toBe(second.kind);
+  expect(first.wordedKind).toBe(formKindOf(failing(other), FORMER_SPELLING));
+});
+
+test('a number does not divide the kinds of a script without spaces', () => {
+  expect(formKindOf(failing('订单3丢失'))).toBe(formKindOf(failing('订单47丢失')));
+});
+
+test.each([
+  [{ reason: 'test crashed', assertion: { summary: 'Expected values to be equal:', details: ['', '2 !== 1'] } }, 'equal: 2 !== 1'],
+  [{ violations: [{ invariant: 'assert', seen: '\ncharged twice' }] }, 'assert: charged twice'],
+])('a title says what went wrong, %#', (failure, title) => {
+  expect(messageOf({ verdict: 'crash', violations: [], ...failure })).toContain(title);
 });
