@@ -32,7 +32,7 @@ const { project, open, shell } = readerOf({
       response.end('{}');
     }).listen(3000);`,
   'app.races.js': `import { defineRaces } from 'kelpie-dst';
-    export default defineRaces({ app: { path: './app.js', port: 3000 }, requests: { add: { method: 'POST', path: '/add' } } });`,
+    export default defineRaces({ app: './app.js', requests: { add: ['POST', '/add'] } });`,
 });
 
 describe.skipIf(!hasChromium)('the page of a test', () => {
@@ -66,7 +66,7 @@ describe.skipIf(!hasChromium)('the page of a test', () => {
 
   test('has its name, and leads from a timeout to the lost response', async () => {
     const page = await pageOf('test');
-    expect(await textOf(page, '.top')).toContain('заказ оплачен');
+    expect(await textOf(page, '.top')).toContain('kelpie-dst заказ оплачен');
     await page.locator('.row', { hasText: 'gets no response' }).click();
     await page.keyboard.press('ArrowLeft');
     expect(await textOf(page, '.log .line.picked')).toMatch(/lose .*from=bank/);

@@ -67,7 +67,7 @@ export async function needsOf(run: Run, suspects: readonly FaultDraw[], runs: Bu
   if (none === undefined && trials.length === 0) return {};
   const needed = run.case.faults.filter((fault) => trials.some((trial) => trial.part === fault && !keepsFailure(trial)));
   const others = suspects.filter((fault) => !needed.includes(fault));
-  const rest = run.case.faults.filter((fault) => others.includes(fault));
+  const rest = run.case.faults.filter((fault) => !needed.includes(fault));
   const areEnough = needed.length > 0 && others.length > 0 && (await withoutAll(rest))?.result === 'fails the same';
   const { confirmed, incidental } = await inOtherSchedules(run, labelsOf(needed), runs.renewed());
   return {

@@ -35,6 +35,7 @@ export async function smallerCase(run: Run, options: SmallerOptions): Promise<Sh
   const msLeft = startBusyClock(SHRINKING_MS_MAX);
   const work = new WorkBudget(WORK);
   const judge = async (one: Case, ...rerun: Parameters<Rerunner>): Promise<CaseVerdict> => {
+    if (msLeft() <= 0) throw new OutOfTime();
     const { verdict, limited } = await options.rerunner(one)(...rerun);
     // A run without a measure of its work has ended its thread.
     if (limited !== undefined || verdict.work === undefined) throw new OutOfTime();
@@ -44,12 +45,13 @@ export async function smallerCase(run: Run, options: SmallerOptions): Promise<Sh
     pool: {
       workers: 1,
       record,
-      async judgeCandidate(one, soonAfter, onlyCheck) {
-        if (msLeft() <= 0) throw new OutOfTime();
-        return judge(one, { soonAfter, onlyCheck }, false, { work: work.left, busyMs: msLeft() });
-      },
+      judgeCandidate: (one, soonAfter, onlyCheck) => judge(one, { soonAfter, onlyCheck }, false, { work: work.left, busyMs: msLeft() }),
     },
-    confirm: (one) => judge(one, {}),
+    async confirm(one) {
+      const verdict = await judge(one, {});
+      work.spend(verdict.work);
+      return verdict;
+    },
     scenario,
     faults,
     bounds: { runs: RUNS_MAX, work },

@@ -12,7 +12,7 @@ import { logOf, recordedPartsOf, writeCaseFile } from '../../cases/case-file.js'
 import { moduleFor, replayCommandOf, slashed } from '../../cases/case-module.js';
 import { find } from '../../cases/catalogue.js';
 import type { Project } from '../../cases/project.js';
-import { errorOf } from '../../files/write-whole.js';
+import { errorOf, unwritten } from '../../files/write-whole.js';
 import { printError } from '../../output/print.js';
 import { expectedOf, verdictOf } from '../../runs/case-verdict.js';
 import { EXPLAINING_MS_MAX } from '../../runs/reruns.js';
@@ -28,7 +28,9 @@ const pathOf = ({ scenario, seed, traceHash }: Run): string =>
   slashed(join(CASES_DIRECTORY, `${scenario.replaceAll('/', '-')}-${seed}-${traceHash.slice(0, HASH_LENGTH)}.min.json`));
 
 async function save(path: string, { run, trace }: CaseOutcome, reproduce: string, project: Project): Promise<void> {
-  await mkdir(CASES_DIRECTORY, { recursive: true });
+  await mkdir(CASES_DIRECTORY, { recursive: true }).catch((error: unknown) => {
+    throw unwritten(CASES_DIRECTORY, 'directory', error);
+  });
   await writeCaseFile(path, {
     case: run.case,
     expected: expectedOf(verdictOf(run)),
@@ -55,9 +57,9 @@ export async function explainSmaller(
   const saved = pathOf(outcome.run);
   const flags = [...flagWords('hang-timeout', args['hang-timeout']), ...(first.checker?.flags ?? [])];
   const reproduce = `${replayCommandOf(saved, project.moduleOf(run.scenario))} ${shellCommand(flags)}`.trimEnd();
-  const unwritten = await errorOf(save(saved, outcome, reproduce, project));
-  if (unwritten !== undefined) {
-    printError(`the report describes the seed's own run, because a smaller one could not be saved: ${messageOf(unwritten)}`);
+  const error = await errorOf(save(saved, outcome, reproduce, project));
+  if (error !== undefined) {
+    printError(`the report describes the seed's own run, because a smaller one could not be saved: ${messageOf(error)}`);
     return undefined;
   }
   early.doing('explaining the smaller run');

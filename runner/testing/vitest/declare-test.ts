@@ -66,9 +66,9 @@ function givenScenario(first: unknown, body: unknown): Scenario | undefined {
   return scenario;
 }
 
-/** The id of a simulation consists of the Latin letters and digits of its name, which that of a test may lack. */
+/** A test without Latin letters or digits in its name has the id `test`, which its kept cases contain. */
 const simulationNamed = (name: string, body: unknown): Scenario =>
-  simulation(/[a-z\d]/i.test(name) ? name : `test ${name}`, body as SimulationProgram);
+  Object.assign(simulation(/[a-z\d]/i.test(name) ? name : `test ${name}`, body as SimulationProgram), { summary: name });
 
 /** A number after the function is what one test may take, and so one seed. */
 function timeoutOf(options: SimTestOptions, last: unknown): number {
