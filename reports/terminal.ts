@@ -233,7 +233,7 @@ function smallerLines({ run, from, to }: SmallerReport, ofSeed: Run, paint: Chal
   const [printedSummary, ...printedDetails] = failureOf(ofSeed);
   return [
     '',
-    paint.bold(`The faults and events below are those of a smaller run that fails in the same way, with ${keptParts(from, to)}.`),
+    paint.bold(`Below is a smaller run that fails in the same way: ${keptParts(from, to)}.`),
     ...(summary === printedSummary ? [] : [`  ${summary}`]),
     ...(details.join('\n') === printedDetails.join('\n') ? [] : details),
   ];

@@ -6,7 +6,7 @@ import { packageRoot } from '../runner/spec-checking/model-checkers/package-root
 
 const BLOCK = /^(\$ npx kelpie-dst (.*)\n)[^`]*(?=^```)/gm;
 const SHOWN: readonly RegExp[] = [
-  /^(?:verdict pass|What ran|What happened|What was checked|Violated|The faults and events below|What led there)/,
+  /^(?:verdict pass|What ran|What happened|What was checked|Violated|Below is a smaller run|What led there)/,
   /^ {2}(?:expected|seen|faults +it needs) /,
   // Of a pass, the faults that end nodes and the recovery from them. Of a failure, the marked events and the kill between them.
   /^. +\d+\.\d+ m?s {2}.*(?:fault resource|is killed|becomes primary|all faults end|takes over ledger)/,

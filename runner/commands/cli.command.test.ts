@@ -199,7 +199,9 @@ describe('a known bug', () => {
     const [, log = ''] = /^What led there:\n((?:.+\n)+)/m.exec(result.stdout) ?? [];
     expect(log.match(/^. +\d/gm)?.length).toBeLessThanOrEqual(29);
     expect(log).toMatch(/^> +\d+\.\d+ m?s {2}\w+ +\w/m);
-    expect(result.stdout).toContain(`Find a smaller case that fails in the same way:\n  npx kelpie-dst shrink ${seed} --bug racy-claim\n`);
+    expect(result.stdout).toContain(
+      `Find the smallest case that fails in the same way:\n  npx kelpie-dst shrink ${seed} --bug racy-claim\n`,
+    );
     expect(result.stdout.trimEnd().split('\n').at(-1)).toBe(`  npx kelpie-dst run --seed ${seed} --bug racy-claim`);
 
     const json = kelpie('run', '--seed', String(seed), '--bug', 'racy-claim', '--json');

@@ -77,7 +77,7 @@ test("the report of a workload describes a smaller run, and keeps the seed's ver
 
   const { output } = project.shell(`${run} --html page.html`);
   const [, event, command] = /--debug --at (\d+) to the next command[^]*?\n {2}(npx .*)/.exec(output);
-  expect(output).toContain('are those of a smaller run');
+  expect(output).toContain('Below is a smaller run');
   expect(command).toBe(smaller.reproduce);
   expect(smaller.explained.story.lines.map(({ index }) => Math.round(index))).toContain(Number(event));
   expect(json('kelpie-dst replay page.html').traceHash).toBe(smaller.traceHash);
@@ -87,7 +87,7 @@ test("if the smaller case cannot be saved, the report describes the seed's own r
   const run = failingSeed('kelpie-dst storm --scenario ./store.sim.js --seeds 40');
   const { code, output } = project.shell(`rm -rf .kelpie-dst; touch .kelpie-dst; ${run}; code=$?; rm .kelpie-dst; exit $code`);
   expect([code, output]).toEqual([1, expect.stringMatching(/could not be saved[^]*What led there/)]);
-  expect(output).not.toContain('are those of a smaller run');
+  expect(output).not.toContain('Below is a smaller run');
 });
 
 test.each(catalogue.bugs.map(({ id, scenarios }) => [id, scenarios ?? []] as const))(
