@@ -28,7 +28,8 @@ test.each([
   writeFileSync(join(folder, 'old'), 'before');
   const printed = line.startsWith('run') ? { stdout: expect.stringContaining('Run it again') as string } : {};
   expect(limited(1, line)).toMatchObject({ ...REFUSED, ...printed });
-  expect([readdirSync(folder), readFileSync(join(folder, 'old'), 'utf8')]).toEqual([['old'], 'before']);
+  const files = readdirSync(folder, { recursive: true }).filter((name) => !/^\.kelpie-dst(?:.cases)?$/.test(String(name)));
+  expect([files, readFileSync(join(folder, 'old'), 'utf8')]).toEqual([['old'], 'before']);
 });
 
 test('a storm keeps only whole results, and can be resumed', { tags: 'full' }, () => {

@@ -59,7 +59,7 @@ const cutOff = (page: Page, selector: string): Promise<unknown> =>
 
 describe.skipIf(!hasChromium)('the page of a failure', () => {
   beforeAll(() => {
-    const { code } = kelpie('run', '--scenario', 'kelpie-cluster', '--seed', '28', '--bug', 'racy-claim', '--html', 'race.html');
+    const { code } = kelpie('replay', '28', '--scenario', 'kelpie-cluster', '--bug', 'racy-claim', '--html', 'race.html');
     expect(code).toBe(1);
   }, HOOK_MS_MAX);
 
@@ -113,7 +113,7 @@ describe.skipIf(!hasChromium)('the page of a failure', () => {
 
 describe.skipIf(!hasChromium)('the page of a lost entry of the log', () => {
   beforeAll(() => {
-    expect(kelpie('run --scenario wal-recovery --seed 5 --bug wal-no-fsync --html wal.html').code).toBe(1);
+    expect(kelpie('replay 5 --scenario wal-recovery --bug wal-no-fsync --html wal.html').code).toBe(1);
   }, HOOK_MS_MAX);
 
   test.each(['file', 'http'] as const)('has one selection, which the diagram, the log and the URL keep, over %s', async (over) => {
