@@ -50,11 +50,12 @@ async function races(args: RacesArguments, signal: AbortSignal): Promise<number>
 /** Throws the first error of a file that could not be written, after the report. */
 async function printAndWrite(report: RacesReport, { args, reporting, out }: Opened, lastLine: string): Promise<void> {
   if (args.json) printJson(jsonDocument(report));
-  else printText(summaryText(report) + lastLine);
+  else printText(summaryText(report));
   await reporting.writes.attempt(writeReport(out, report));
   const writingPages = writeRacesPages(out, report).then((index) => {
     if (index !== undefined && !args.json && report.findings.length > 0) printText(pageText(index));
   });
   await reporting.writes.attempt(writingPages);
+  if (!args.json) printText(lastLine);
   reporting.writes.throwFirst();
 }

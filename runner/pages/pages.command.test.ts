@@ -268,7 +268,7 @@ describe.skipIf(!hasChromium)('the page of a workload', () => {
       ['kept', 0, 0],
     ] as const) {
       project.write({ [`${name}.mjs`]: source(lost) });
-      expect(kelpie('run', '--scenario', `./${name}.mjs`, '--seed', '1', '--html', `${name}.html`).code).toBe(code);
+      expect(kelpie('replay', '1', '--scenario', `./${name}.mjs`, '--html', `${name}.html`).code).toBe(code);
     }
   }, HOOK_MS_MAX);
 
