@@ -29,7 +29,7 @@ test.each([
   [needing(['a', 'b']), 'it needs a and b'],
   [needing(['a'], { areEnough: true }), 'it needs a, but not the other 2'],
   [needing([...'abcdefghi']), 'it needs a, b, c and 6 more'],
-  [needing(['a'], { trials: [{ name: 'a', failure: 'hang' }] }), 'it needs a. Without a, another failure appears: hang'],
+  [needing(['a'], { trials: [{ label: 'a', name: 'a', failure: 'hang' }] }), 'it needs a. Without a, another failure appears: hang'],
   [
     needing(['a'], { trials: [{ name: 'a', isIncidental: true }] }),
     'it needs a. Another schedule fails without a, so it may only shift the timing',

@@ -25,11 +25,11 @@ export function faultsSentence(explanation: Explanation): string | undefined {
   return neededFaults.isSmallest ? `${faults}, but the same check fails without any single one of them` : faults;
 }
 
-function neededSentence({ names, others, areEnough, trials }: NeededFaults): string {
+function neededSentence({ labels, names, others, areEnough, trials }: NeededFaults): string {
   const namesOf = (some: readonly FaultTrial[]): readonly string[] => [...new Set(some.map(({ name }) => name))];
   const incidental = namesOf(trials.filter(({ isIncidental }) => isIncidental));
-  const replaced = trials.flatMap(({ name, failure }) =>
-    failure === undefined ? [] : `Without ${name}, another failure appears: ${printable(failure)}`,
+  const replaced = trials.flatMap(({ label, name, failure }) =>
+    failure === undefined || !labels.includes(label) ? [] : `Without ${name}, another failure appears: ${printable(failure)}`,
   );
   const timing = incidental.length === 1 ? 'it may only shift' : 'each may only shift';
   return [

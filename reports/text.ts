@@ -29,9 +29,6 @@ export function grouped(count: number): string {
 /** The spaces within `grouped` numbers, at which no line may break. */
 export const WITHIN_NUMBER = /(?<=(?<![\w.])\d{1,3}) (?=\d{3}(?![\w]))/g;
 
-/** `12.5 %` of a share between 0 and 1. */
-export const percent = (share: number): string => `${(share * 100).toFixed(1)} %`;
-
 /** A value in short: strings without quotes, lists with commas, a rate as a fraction. */
 export function plain(value: TraceValue | undefined): string {
   if (value === undefined) return '';

@@ -279,7 +279,7 @@ function needOf(label: string, hasStruck: boolean | undefined, explanation: Expl
   const trial = explanation.neededFaults?.trials.find((one) => one.label === label);
   if (trial === undefined) return { effect: 'struck' };
   if (trial.result === 'fails the same') return { needed: false, effect: 'not needed: the same failure occurs without it' };
-  if (trial.result === 'fails alike') return { effect: 'without it, the same check fails with other values' };
+  if (explanation.neededFaults?.labels.includes(label) !== true) return { effect: 'without it, the same check fails with other values' };
   const instead = trial.failure === undefined ? 'the run passes' : `another failure appears: ${printable(trial.failure)}`;
   return { needed: true, effect: `needed${trial.isIncidental === true ? ' in this schedule' : ''}: without it, ${instead}` };
 }

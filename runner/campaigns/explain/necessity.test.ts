@@ -41,6 +41,16 @@ test('another failure in its place is named', async () => {
   expect(neededFaults.trials[0]).toMatchObject({ label: 'a', result: 'fails differently', failure: 'other: it is late' });
 });
 
+test('other words in the message of the same named check show no need', async () => {
+  const named = (seen: string) => ({ verdict: 'violation', violations: [{ invariant: 'own', seen, place: { id: 'here', wording: '' } }] });
+  const failure = { ...run, ...named('done: red, blue') };
+  const runs = new Budgeted(async ({ disabled }) => ({
+    verdict: { ...verdictOf({ ...run, ...(disabled.includes('b') ? PASSES : named('done: blue, red')) }), work: 10 },
+    trace: [],
+  }));
+  expect((await needsOf(failure, drawn, runs)).neededFaults.labels).toEqual(['b']);
+});
+
 test('a run without a verdict shows no need', async () => {
   const { neededFaults } = await needs((left) => (left === '' ? PASSES : left === 'bc' ? { verdict: 'unknown', violations: [] } : FAILS));
   expect(neededFaults).toMatchObject({ labels: [], isSmallest: false });

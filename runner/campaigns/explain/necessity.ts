@@ -42,6 +42,10 @@ export async function withoutEach<Part>(
   });
 }
 
+/** Computed words tell the failures of a named check apart, but they may only be in another order. That is too little to blame a fault. */
+const showsNeed = (trial: Trial<FaultDraw>, { invariant }: CaseVerdict): boolean =>
+  !keepsFailure(trial) && (invariant === null || invariant === 'assert' || trial.verdict.invariant !== invariant);
+
 const labelsOf = (faults: readonly FaultDraw[]): readonly string[] => faults.map(({ label }) => label);
 
 /** A run that has reached a limit, or has ended its thread, does not show whether the failure is gone. */
@@ -65,7 +69,7 @@ export async function needsOf(run: Run, suspects: readonly FaultDraw[], runs: Bu
   const failsWithoutFaults = none && keepsFailure(none);
   const trials = failsWithoutFaults === true ? [] : await withoutEach(failure, tried, ({ label }) => decided(runs, [label]));
   if (none === undefined && trials.length === 0) return {};
-  const needed = run.case.faults.filter((fault) => trials.some((trial) => trial.part === fault && !keepsFailure(trial)));
+  const needed = run.case.faults.filter((fault) => trials.some((trial) => trial.part === fault && showsNeed(trial, failure)));
   const others = suspects.filter((fault) => !needed.includes(fault));
   const rest = run.case.faults.filter((fault) => !needed.includes(fault));
   const areEnough = needed.length > 0 && others.length > 0 && (await withoutAll(rest))?.result === 'fails the same';

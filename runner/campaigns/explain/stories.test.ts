@@ -606,3 +606,22 @@ test.each([
   });
   expect([/no timeout has ended/.test(story), /which has not responded/.test(story)]).toEqual([isBlamed, isBlamed]);
 });
+
+test('a key of Redis is named as it was written, and leads from a failed check to its write', async () => {
+  const worker = programs({
+    'worker.js': `const client = new (require('ioredis'))('redis://cache');
+      (async () => {
+        await client.set('在庫', 'sold', 'PX', 1);
+        for (let beat = 0; beat < 15; beat++) await client.incr('beats');
+        client.disconnect();
+      })();`,
+  })('worker.js');
+  const { story } = await report(async (sim) => {
+    const cache = sim.host('cache', redis());
+    await cache.listening();
+    await sim.host('worker', worker).finished;
+    await sim.sleep(10);
+    sim.assert(cache.command('GET', '在庫') !== null, 'it is gone');
+  });
+  expect(story).toMatch(/set 在庫 sold[^]*the key 在庫 expires/);
+});

@@ -49,7 +49,7 @@ function checkStatements(shown, replay: string): void {
       label,
       result: isKept(again) ? same : { gone: 'passes', changed: 'fails differently' }[again.outcome],
     });
-    expect(neededFaults.labels.includes(label)).toBe(!isKept(again));
+    if (isKept(again) || again.verdict === 'pass') expect(neededFaults.labels.includes(label)).toBe(!isKept(again));
   }
   if (neededFaults?.areEnough === true)
     expect(wordsOf(without(all.filter((label) => !neededFaults.labels.includes(label))))).toBe(wordsOf(shown));

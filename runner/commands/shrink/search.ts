@@ -64,7 +64,7 @@ function printStep(pass: string, sizes: Sizes, runs: number): void {
 }
 
 const stepText = (pass: string, { operations, faults, nodes, clients }: Sizes, runs: number): string =>
-  `${grouped(runs).padStart(6)} runs  ${counted(operations, 'operation')}, ${counted(faults, 'fault')}, ${counted(nodes, 'node')}, ${counted(clients, 'client')}  (${pass})`;
+  `${grouped(runs).padStart(6)} ${runs === 1 ? 'run ' : 'runs'}  ${counted(operations, 'operation')}, ${counted(faults, 'fault')}, ${counted(nodes, 'node')}, ${counted(clients, 'client')}  (${pass})`;
 
 export async function recordSmallest(
   shrunk: Shrunk,

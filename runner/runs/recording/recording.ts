@@ -170,7 +170,8 @@ export class Recording implements CallTracker {
     this.#steps.usedFile(node, operation, path, outcome, mode);
   }
 
-  usesKey(key: string, use: 'read' | 'write' | { readonly expiredMicros: Micros }): void {
+  usesKey(bytes: string, use: 'read' | 'write' | { readonly expiredMicros: Micros }): void {
+    const key = Buffer.from(bytes, 'latin1').toString();
     if (use === 'read' && this.#command === undefined) return this.readsData(() => [`key ${key}`]);
     if (typeof use === 'string') return this.#command?.uses.uses(key, use === 'write');
     const [at, node] = [this.origins.now - use.expiredMicros, running()?.node ?? ''];

@@ -127,7 +127,7 @@ export class HostControl implements Hosts {
 
   #checkName(name: NodeId): void {
     if (typeof name !== 'string' || !NAME.test(name)) {
-      throw new UsageError(`a host cannot be called '${name}': use letters, digits, '-' and '.', as in a DNS name`);
+      throw new UsageError(`a host cannot be called '${name}': use ASCII letters, digits, '-' and '.', as in a DNS name`);
     }
     if (this.#options.isKnown(name)) throw new UsageError(`there is a host '${name}' already; give each host a name of its own`);
   }
