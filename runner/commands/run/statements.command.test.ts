@@ -83,9 +83,9 @@ test("the report of a workload describes a smaller run, and keeps the seed's ver
   expect(json('kelpie-dst replay page.html').traceHash).toBe(smaller.traceHash);
 });
 
-test("if the smaller case cannot be saved, the report describes the seed's own run", () => {
+test("if the smaller case cannot be saved, the report describes the seed's own run", { tags: 'full' }, () => {
   const run = failingSeed('kelpie-dst storm --scenario ./store.sim.js --seeds 40');
-  const { code, output } = project.shell(`rm -rf .kelpie-dst; touch .kelpie-dst; ${run}; code=$?; rm .kelpie-dst; exit $code`);
+  const { code, output } = project.shell(`rm -rf .kelpie-dst; touch .kelpie-dst; ${run} 2>&1; code=$?; rm .kelpie-dst; exit $code`);
   expect([code, output]).toEqual([1, expect.stringMatching(/could not be saved[^]*What led there/)]);
   expect(output).not.toContain('Below is a smaller run');
 });
