@@ -44,7 +44,7 @@ test('another failure in its place is named', async () => {
 test('other words in the message of the same named check show no need', async () => {
   const named = (seen: string) => ({ verdict: 'violation', violations: [{ invariant: 'own', seen, place: { id: 'here', wording: '' } }] });
   const failure = { ...run, ...named('done: red, blue') };
-  const runs = new Budgeted(async ({ disabled }) => ({
+  const runs = new Budgeted(async ({ disabled = [] }) => ({
     verdict: { ...verdictOf({ ...run, ...(disabled.includes('b') ? PASSES : named('done: blue, red')) }), work: 10 },
     trace: [],
   }));
