@@ -130,13 +130,15 @@ describe('the end', () => {
   test.each<[string, (dial: () => unknown) => unknown]>([
     ['a timeout', (dial) => setTimeout(dial, 900_000)],
     ['a chain of timeouts', (dial) => sleep(20_000).then(() => setTimeout(dial, 40_000).unref())],
+    ['a timeout that is due when its first 6 s end', (dial) => setTimeout(() => setTimeout(dial, 20_000), 6_000)],
     ['an interval', (dial) => setInterval(dial, 120_000).unref()],
   ])('waits for %s', async (_name, start) => {
     const failure = await failureOf((calls) => {
       const dial = calls.callback('dial', { mayFail: false });
       return calls.run({ use: () => 1 }, { close: async () => void start(dial) });
-    }, 1);
+    }, 20);
     expect(seen(failure)).toBe('dial is called after close has resolved');
+    expect(failure?.share).toEqual({ failing: 20, tried: 20 });
   });
 
   test('waits until a callback that an interval retries has succeeded, and lets none fail afterwards', async () => {

@@ -104,7 +104,7 @@ export class Timing {
     return { atMs: this.nowMs + ms, atEvents: this.#stage.callbacks() + events };
   }
 
-  /** Those of the caller that are due within the bound. */
+  /** Those of the caller that are due within the bound, including now. */
   timers(bound: Bound): readonly Timeout[] {
     return this.#inReach([...pendingTimers(this.#process)], bound);
   }
@@ -116,7 +116,7 @@ export class Timing {
       const last = this.timers(bound).findLast((timer) => counts(timer, round));
       if (last === undefined) break;
       aim = { side: 'after', timerMs: last._idleTimeout };
-      if (!(await this.#pass(last.microsLeft / 1_000 + SIDE_MS.after, bound, isOver))) return undefined;
+      if (!(await this.#pass(Math.max(0, last.microsLeft) / 1_000 + SIDE_MS.after, bound, isOver))) return undefined;
     }
     return aim;
   }
@@ -142,7 +142,7 @@ export class Timing {
     await new Promise<void>((resolve) => this.#fixed('turn', resolve));
     if (delay === 'timeouts') return this.outlast({ roundsMax: TIMEOUT_ROUNDS_MAX, counts: isTimeout }, bound);
     if (typeof delay !== 'object') return undefined;
-    const timers = (): readonly Timeout[] => this.#inReach(pendingTimersOfRun(), bound);
+    const timers = (): readonly Timeout[] => this.#inReach(pendingTimersOfRun(), bound).filter(({ microsLeft }) => microsLeft > 0);
     if (timers().length === 0) await this.#pass(PATIENCE_MS, bound);
     const moments = [...new Map(timers().map((timer) => [timer.microsLeft, timer._idleTimeout]))];
     const [microsLeft, timerMs] = moments[delay.timer % moments.length] ?? [];
@@ -153,7 +153,7 @@ export class Timing {
   /** The nearest first. */
   #inReach(timers: readonly Timeout[], { atMs }: Bound): readonly Timeout[] {
     const reachMicros = (atMs - this.nowMs) * 1_000;
-    return timers.filter(({ microsLeft }) => microsLeft > 0 && microsLeft < reachMicros).sort((a, b) => a.microsLeft - b.microsLeft);
+    return timers.filter(({ microsLeft }) => microsLeft < reachMicros).sort((a, b) => a.microsLeft - b.microsLeft);
   }
 
   /** Resolves to whether all the time has passed. A wait that would end after the bound does not begin. */
