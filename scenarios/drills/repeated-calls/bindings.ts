@@ -100,7 +100,7 @@ const storedDigest: Step = async (rig) => {
     thenFailing((ctx) => ctx.call(a, RUN, [0, null])),
   );
   const [{ digest = '' } = {}] = await storedEntries(rig, repeatPrefixes.JOURNALS);
-  rig.expect('the stored digest of a call', digest, DIGEST_OF_RELEASE);
+  rig.expect('the stored digest of a call, before the name of its execution', digest.replace(/\.\d{9}$/, ''), DIGEST_OF_RELEASE);
 };
 
 export const BINDING_STEPS: Readonly<Record<string, Step>> = {

@@ -186,6 +186,24 @@ test('the refund of a reminder holds if the node dies right after it', async () 
   expect(result).toEqual([0, 0]);
 });
 
+test('a request id that returns after its kept time has all its effects again', async () => {
+  const pay = (ctx, id, amount) => ctx.call(labActor(id), 'pay', amount);
+  const { result } = await lab({
+    ...SHORT,
+    operations: {
+      pay: (ctx, amount) => (ctx.state.n += amount),
+      transfer: (ctx) => pay(ctx, 'ann', -30).then(() => pay(ctx, 'ben', 30).then(() => ++ctx.state.n)),
+    },
+    async script({ call, sleep }) {
+      // Ben stays busy, and so keeps his results for another time than the teller.
+      while ((await call('teller', 'transfer', null, KEY)).result === 1)
+        await sleep(SECOND / 4).then(() => call('ben', 'put', { key: 'k', value: 1 }));
+      return [(await call('ann', 'get')).result, (await call('ben', 'get')).result];
+    },
+  });
+  expect(result).toEqual([-60, 60]);
+});
+
 test('the journal of a request that nobody repeats expires', async () => {
   const { result } = await lab({
     ...SHORT,

@@ -135,7 +135,7 @@ export class RunCalls {
     const journal = this.#journal;
     const found = journal.entries[number];
     const earlier = number < this.#bound && found !== undefined && binds(found) ? found : undefined;
-    const same = entryOf(call, found?.undone);
+    const same = entryOf(call, found === undefined ? journal.name() : found.undone);
     if (earlier !== undefined && !isSame(earlier, same)) {
       this.#fatal ??= earlier.target === same.target ? this.mismatch(number, same, 'changed') : this.mismatch(number, earlier, 'replaced');
     }

@@ -49,6 +49,8 @@ const HEADER = { entries: 'number', keptMicros: 'number' } as const;
 export const KEPT_FACTOR = 24;
 /** So many entries fit into one transaction, together with all long ones. */
 const ENTRIES_PER_TRANSACTION = 1_000;
+/** Nine digits, with room for new ids. */
+const NAMES = { min: 100_000_000, max: 990_000_000 } as const;
 const LISTED_EFFECTS_MAX = 50;
 const LISTED_ERROR_LENGTH_MAX = 1_000;
 
@@ -94,6 +96,19 @@ export class StoredJournal {
   /** By the numbers of the calls. */
   get entries(): readonly JournalEntry[] {
     return this.#entries;
+  }
+
+  /**
+   * A number for the id of a new call. An id that a program has chosen may return after its result has expired, while called actors still
+   * have theirs. So each execution of such a request has a name of its own, which its first entry stores.
+   */
+  name(): number | undefined {
+    if (!this.#isNamed) return undefined;
+    return this.#entries.length > 0 ? this.#entries[0]?.undone : this.#runtime.platform.random.between(NAMES.min, NAMES.max);
+  }
+
+  get #isNamed(): boolean {
+    return (this.#call?.chosenId ?? this.#call?.keyed) !== undefined;
   }
 
   get state(): JournalState {
@@ -206,7 +221,8 @@ export class StoredJournal {
   /** A journal that binds no repeat is deleted. `error` is what the code has thrown. */
   end(error?: KelpieError): Promise<void> {
     this.#stall = error !== undefined && this.isOfDelivery && this.hasEffect ? stallOf(this.#runtime, this.#entries, error) : undefined;
-    return this.#enter(this.#entries.some((entry) => binds(entry) || entry.undone !== undefined) ? 'ended' : 'absent');
+    const hasUsedUpIds = !this.#isNamed && this.#entries.some(({ undone }) => undone !== undefined);
+    return this.#enter(hasUsedUpIds || this.#entries.some(binds) ? 'ended' : 'absent');
   }
 
   drop(): Promise<void> {
