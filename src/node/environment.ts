@@ -293,7 +293,7 @@ const PROVIDED: Readonly<Record<string, Provided>> = {
   'https.request': request(({ https: agent }) => agent),
   'https.get': request(({ https: agent }) => agent),
   'https.globalAgent': ({ agents }) => agents.https,
-  'a listener for a signal': ({ process }, { receiver, args }) => {
+  'a listener of the process': ({ process }, { receiver, args }) => {
     if (args[0] === 'SIGTERM') process.platform.lifecycle.onStop(async () => process.caveat(unheardSignal(process.platform.node)));
     return receiver;
   },

@@ -98,6 +98,12 @@ test.each([
   expect([run.verdict, run.caveats?.map(({ id }) => id), process.listenerCount('SIGTERM')]).toEqual(['pass', caveats, before]);
 });
 
+test.each(['exit', 'beforeExit'] as const)("process.on('%s') in a host function, as by pino, leaves no listener behind", async (event) => {
+  const before = process.listenerCount(event);
+  const [{ run }] = await runsOf((sim) => sim.host('server', () => void process.on(event, () => undefined)).finished);
+  expect([run.verdict, process.listenerCount(event)]).toEqual(['pass', before]);
+});
+
 test.each(['stop', 'crash'] as const)('after %s(), neither a pending restart nor a fault starts a host again', async (how) => {
   const runs = await runsOf(
     async (sim) => {

@@ -185,13 +185,13 @@ const processRules: Record<string, Rule> = {
   ...refusedAll('process.', ['exit', 'reallyExit', 'abort', 'kill', '_kill', 'execve', 'chdir', 'umask', 'loadEnvFile'], OWN_PROCESS),
 };
 
-/** A listener for a signal would wait for one of the tool's process, and outlive the run. `once` calls these methods too. */
-const signalListeners: Section = {
+/** A listener for a signal or the exit would wait for that of the tool's process, and outlive the run. `once` calls these methods too. */
+const processListeners: Section = {
   name: 'process',
   locate: () => globalObject('process'),
   entries: (target) =>
     ['on', 'addListener', 'prependListener'].map((key) => {
-      const rule: Rule = { ...provided('a listener for a signal'), passes: ([event]) => !String(event).startsWith('SIG') };
+      const rule: Rule = { ...provided('a listener of the process'), passes: ([event]) => !/^(?:SIG|exit$|beforeExit$)/.test(String(event)) };
       const guarded = (value: unknown): PropertyDescriptor => ({
         value: standIn(value as Callable, rule),
         writable: true,
@@ -261,7 +261,7 @@ export const outsideSections: readonly Section[] = [
     notify: provided('Atomics.notify'),
   }),
   rules('process', () => globalObject('process'), processRules),
-  signalListeners,
+  processListeners,
   rules('os', () => builtin('os'), { hostname, ...refusedAll('os.', MACHINE_FIGURES, MACHINE) }),
   // These read the tool's process, its machine, or its clock by ways that the guard does not replace.
   providedAll('process', () => globalObject('process'), ['emitWarning']),
