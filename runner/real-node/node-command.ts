@@ -5,7 +5,7 @@
  */
 import { parseArgs } from 'node:util';
 import { printableLines } from '../../reports/text.js';
-import { receiverOf } from '../../src/kelpie/actor/context-errors.js';
+import { failRunWith, receiverOf } from '../../src/kelpie/actor/context-errors.js';
 import { nodeProgram } from '../../src/kelpie/hosting/node-program.js';
 import { type NodeProgram, serveNode } from '../../src/kelpie/hosting/serve-node.js';
 import { withOptionalPackages } from '../../src/core/optional-package.js';
@@ -102,6 +102,7 @@ async function serve(program: NodeProgram, file: string): Promise<number> {
   };
   process.on('uncaughtException', (error) => failed(error, 'uncaught error'));
   process.on('unhandledRejection', (error) => {
+    if (failRunWith(error)) return;
     const actor = receiverOf(error);
     if (actor === undefined) return failed(error, 'unhandled rejection');
     platform.tracer.log.error({ err: error, actor }, `the code of ${actor} did not handle this error of ctx; await every call`);

@@ -16,6 +16,7 @@ export { RETRY_PAUSE } from './primitives/retry.js';
 export { SILENT_POLLS } from './reminders/count-time.js';
 export { CORRECTION_ONE_IN } from './reminders/reminder-clock.js';
 export { PLACE_MICROS } from './reminders/reminders.js';
+export { TURN_WAIT_MICROS } from './repeats/call-order.js';
 export { REAL_CAPACITIES } from './settings/capacities.js';
 export * as limits from './settings/limits.js';
 export { RESOLUTION_RETRY_MICROS } from './storage/commit.js';

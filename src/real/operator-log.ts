@@ -84,10 +84,7 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice | undefined>> 
   'call.mismatch': ({ actor, target, operation, how }) => ({
     level: 'warn',
     topic: `mismatch ${String(actor).split(':')[0]} ${String(target).split(':')[0]} ${String(how)}`,
-    text:
-      how === 'skipped'
-        ? `a reminder of ${String(actor)} has given up without its earlier call of ${String(operation)} of ${String(target)}, which may have taken effect; check that effect`
-        : `${String(actor)} ran again and has ${String(how)} its call of ${String(operation)} of ${String(target)}, so it fails; make the same calls in every run`,
+    text: `${String(actor)} ran again and differs (${String(how)}) at ${String(operation)} of ${String(target)}, so it stalls; the list of stalled operations has the remedy`,
   }),
   'operation.interrupt': ({ actor, operation, code: why }) => ({
     level: 'warn',
@@ -104,7 +101,7 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice | undefined>> 
         },
   'operation.stall': ({ actor, operation, code: why, effects }) => ({
     level: 'error',
-    text: `${String(operation)} of ${String(actor)} has stalled after ${String(effects)} possible effects (${String(why)}); list the stalled operations, and retry or drop it`,
+    text: `${String(operation)} of ${String(actor)} has stalled after ${String(effects)} possible effects (${String(why)}), and blocks the writes of its actor; repair the cause, or drop it from the list of stalled operations`,
   }),
   'operation.drop': ({ actor, operation }) => ({
     level: 'info',

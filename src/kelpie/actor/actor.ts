@@ -65,7 +65,10 @@ export interface ActorContext<State> {
    * call waits up to `drainMicros` for the code to end.
    */
   readonly signal: AbortSignal;
-  /** The node's wall clock, which may jump. A repeat gets the times of the earlier run, up to its last effect. */
+  /**
+   * The node's wall clock, which may jump. Like `Date`, it advances when an effect ends or a timer fires, and otherwise once a second. A repeat
+   * gets the times of the earlier run, up to its last effect.
+   */
   wallMicros(): Micros;
   /**
    * Calls another actor and returns its result. The call takes effect at most once, even if this invocation runs again. Transient failures
@@ -75,10 +78,19 @@ export interface ActorContext<State> {
   call(target: ActorRef, operation: string, payload: Json, options?: CallOptions): Promise<Json>;
   /**
    * Runs work outside of Kelpie, such as a `fetch`, and stores its JSON result. A repeat of this invocation gets that result without running it.
-   * It may run again after it has thrown, or after a crash. It must not call actors or change the state. Once the work has
-   * begun, every error is `unsure`: its own, as the `cause` of an `actor-error` unless it is a `KelpieError`,
+   * The work runs again after it has thrown, or after a crash. So pass `key` on as its idempotency key: it is a UUID that is the same in each run,
+   * and in a retry by your code with the same name and input. A repeat must give the same `input`. The work must not change the actor, call actors or record.
+   * Once it has begun, every error is `unsure`: its own, as the `cause` of an `actor-error` unless it is a `KelpieError`,
    * and `invalid-argument` or `too-large` for a result that cannot be stored.
+   * @example
+   * ctx.state.receipt = await ctx.record('charge', { cents }, (input, key) => provider.charge(input, { idempotencyKey: key }));
    */
+  record<Input, T>(
+    name: string,
+    input: Input,
+    work: ((input: Input, key: string) => T) & Recordable[RecordKind<Awaited<T>>],
+  ): Promise<Awaited<T>>;
+  /** Without an input, Kelpie knows the work only by its name and turn. So a repeat fails if the stored state has changed meanwhile. */
   record<T>(name: string, work: (() => T) & Recordable[RecordKind<Awaited<T>>]): Promise<Awaited<T>>;
 }
 
@@ -131,7 +143,7 @@ export interface Reminder {
   /** How often `onReminder` has failed for this due time, and its last error. */
   readonly failures: number;
   readonly error: string | null;
-  /** In `list()`: this due time has stalled, and waits for an operator. The reminder may also be listed with its next one. */
+  /** In `list()`: this due time keeps failing after an effect, and is listed for an operator. */
   readonly isStalled?: true;
 }
 
@@ -156,6 +168,6 @@ export interface ActorReminders {
   set(name: string, reminder: ReminderOptions): Promise<void>;
   /** Returns whether there was a reminder of this name. */
   cancel(name: string): Promise<boolean>;
-  /** All reminders, and the due times that have stalled, sorted by name. */
+  /** All reminders, sorted by name. */
   list(): Promise<readonly Reminder[]>;
 }

@@ -156,18 +156,28 @@ export class CallServer {
     const blocked = waiting.find(
       ({ call }) => call.order !== undefined || operations.some(({ yieldsTo }) => yieldsTo.includes(call.chain.at(-1) ?? '')),
     );
-    const repeated = operations.find(({ call }) => this.mailbox.open.has(call.request));
+    const repeated = operations.find(({ call, journal }) => this.mailbox.open.has(call.request) && journal.recordsEnded === undefined);
     const reader = waiting.find(({ call, mayWrite }) => !mayWrite && mayOnlyRead(call));
     if (first.nextMicros <= this.#runtime.platform.clock.monotonicMicros()) await this.#resume(first);
     else if (blocked !== undefined) await this.#serve(this.mailbox.take(blocked));
     else if (repeated !== undefined) await this.#resume(repeated);
     else if (reader !== undefined) await this.#serve(this.mailbox.take(reader), true);
-    else await this.#pauseUntil(first.nextMicros);
+    else if (!this.#refuse(waiting)) await this.#pauseUntil(first.nextMicros);
     await executor.codeEnded;
     return true;
   }
 
+  /** Fails the calls that would write, if a listed operation blocks them. Returns whether there were any. */
+  #refuse(waiting: readonly Pending[]): boolean {
+    const refusal = waiting.length === 0 ? undefined : this.#requireExecutor().unfinished.refusal;
+    if (refusal === undefined) return false;
+    this.#runtime.emitter.emit({ type: 'operation.block', actor: this.#actor, calls: waiting.length });
+    for (const pending of waiting) this.mailbox.fail(this.mailbox.take(pending), refusal.toData());
+    return true;
+  }
+
   #pauseUntil(micros: Micros): Promise<void> {
+    this.#requireExecutor().unfinished.onDue ??= this.endPause.bind(this);
     return new Promise((resolve) => {
       const end = (): void => {
         deadline.clear();
@@ -181,7 +191,10 @@ export class CallServer {
 
   /** The run has a deadline of its own, and waiting repeats of its request share its result. */
   async #resume(operation: Unfinished): Promise<void> {
-    const call = this.#requireExecutor().unfinished.nextCall(operation);
+    const { unfinished } = this.#requireExecutor();
+    const { running } = operation.journal.records;
+    if (running !== undefined) return unfinished.awaitRecord(operation, running);
+    const call = unfinished.nextCall(operation);
     this.#runtime.emitter.emit({ type: 'operation.resume', actor: this.#actor, request: call.request, operation: call.operation });
     await this.#serve(this.mailbox.addOwn(call));
   }
@@ -233,13 +246,7 @@ export class CallServer {
       const { unfinished } = this.#requireExecutor();
       const request = requestId(payload);
       if (order !== 'wake') await unfinished[order](request);
-      const error = order === 'wake' ? unfinished.lastingError(request) : undefined;
-      return {
-        kind: 'done',
-        result: error === undefined ? null : { code: error.code, message: error.message },
-        commit: null,
-        durable: false,
-      };
+      return { kind: 'done', result: null, commit: null, durable: false };
     } catch (error) {
       return { kind: 'failed', error: KelpieError.from(error) };
     }

@@ -2,7 +2,7 @@
 import type { Actor, ActorContext, ActorType } from './actor.js';
 import { type ActorCalls, actorCalls, type ProxyCallOptions, RESERVED_OPERATIONS } from '../calls/actor-proxy.js';
 import { checkTimeout } from '../primitives/deadlines.js';
-import { KelpieError, checkCallOptions } from '../values/errors.js';
+import { asRefusal, KelpieError, checkCallOptions } from '../values/errors.js';
 import { type ActorRef, actorRef } from '../values/ids.js';
 import type { Json } from '../values/json.js';
 import { unshared } from '../values/unshared.js';
@@ -126,7 +126,9 @@ export function defineActor<const Name extends string, State, Operations extends
       const context = new ActorCode(ctx);
       const answer = await code(context.context);
       // `undefined` deletes the state.
-      if (schema !== undefined && context.usedState && ctx.state !== undefined) await schema.afterRun(ctx);
+      if (schema !== undefined && context.usedState && ctx.state !== undefined) {
+        await schema.afterRun(ctx).catch((error: unknown) => Promise.reject(asRefusal(error as Error)));
+      }
       return answer;
     };
 

@@ -3,7 +3,6 @@ import type { Micros } from '../../core/ports.js';
 import type { ActorContext } from './actor.js';
 import type { Call, Remains } from '../calls/call.js';
 import type { StoredJournal } from '../repeats/stored-journal.js';
-import type { Fate } from '../repeats/unfinished-operations.js';
 import type { Runtime } from '../runtime.js';
 import type { KelpieError } from '../values/errors.js';
 import type { Json } from '../values/json.js';
@@ -23,8 +22,6 @@ export interface Task {
   /** It is `onActivate`. */
   readonly activates?: true;
   readonly code: (ctx: ActorContext<unknown>, journal: StoredJournal) => unknown;
-  /** Decides what becomes of a reminder whose code has thrown after an effect. `isFinal`: it can only fail again. */
-  readonly afterThrow?: (isFinal: boolean, journal: StoredJournal) => Fate;
 }
 
 export function hookTask({ config, platform }: Runtime, operation: string, callPrefix: string, code: Task['code']): Task {
@@ -35,8 +32,8 @@ export function hookTask({ config, platform }: Runtime, operation: string, callP
 export type Execution =
   /** `commit` is null when nothing was written. `durable` and `isRead` are those of `Answer`. */
   | { readonly kind: 'done'; readonly result: Json; readonly commit: string | null; readonly durable: boolean; readonly isRead?: true }
-  /** `fate` is present if it may have had an effect. */
-  | { readonly kind: 'failed'; readonly error: KelpieError; readonly remains?: Remains | undefined; readonly fate?: Fate }
+  /** `isUnfinished`: its actor runs it again. */
+  | { readonly kind: 'failed'; readonly error: KelpieError; readonly remains?: Remains | undefined; readonly isUnfinished?: true }
   /** A task with `onlyReads` was about to have an effect, and was rolled back. */
   | { readonly kind: 'would-write' }
   /** The activation ended first and nothing was written. `called`: the actor's code had called other actors. */

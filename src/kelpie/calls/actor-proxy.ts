@@ -3,7 +3,8 @@
  * on both sides, since JSON has no `undefined`.
  */
 import type { Micros } from '../../core/ports.js';
-import { KelpieError } from '../values/errors.js';
+import { WatchedPromise } from '../actor/watched-promise.js';
+import { asRefusal, KelpieError } from '../values/errors.js';
 import { type ActorRef, actorRef } from '../values/ids.js';
 import type { Json } from '../values/json.js';
 
@@ -52,14 +53,21 @@ export function actorCalls<Options>(makeCall: MakeActorCall<Options>): ActorCall
   return ((type: CallableActor | string, id: string): object => {
     const namespace = typeof type === 'string' ? type : (type as Partial<CallableActor> | undefined)?.namespace;
     if (namespace === undefined) {
-      throw new KelpieError('invalid-argument', "actor takes the result of defineActor or its name first, as in actor(Cart, 'c1')");
+      throw asRefusal(
+        new KelpieError('invalid-argument', "actor takes the result of defineActor or its name first, as in actor(Cart, 'c1')"),
+      );
     }
     const actor = actorRef(namespace, id);
     const known = typeof type === 'string' ? undefined : type.operations;
     const method =
       (operation: string) =>
-      async (argument?: Json, options?: Options): Promise<Json | undefined> =>
-        (await makeCall(actor, operation, argument ?? null, options)) ?? undefined;
+      (argument?: Json, options?: Options): Promise<Json | undefined> => {
+        try {
+          return WatchedPromise.map(makeCall(actor, operation, argument ?? null, options), (result) => result ?? undefined);
+        } catch (error) {
+          return Promise.reject(asRefusal(error as Error));
+        }
+      };
     return new Proxy(Object.freeze({}), {
       get(_target, name) {
         if (typeof name !== 'string' || RESERVED_OPERATIONS.includes(name)) return undefined;

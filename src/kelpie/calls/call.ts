@@ -51,7 +51,7 @@ export interface Call {
   readonly callerRequest?: RequestId;
   /** The sender has no journal of it, so the actor refuses it if it would have an effect. It has no stored outcome. */
   readonly onlyReads?: true;
-  /** It runs no code, and concerns the request that the payload names. `wake` activates the actor, and returns the request's lasting error or null. */
+  /** It runs no code, and concerns the request that the payload names. `wake` only activates the actor. */
   readonly order?: Order;
 }
 
@@ -74,8 +74,8 @@ export interface OutgoingCall
 }
 
 /**
- * What a failed run has left. `effects`: calls of its own that every repeat must make again. `final`: besides, one of them has failed or was
- * rejected, and each repeat gets the same from all of them.
+ * What a failed run has left. `effects`: it has had effects of its own, and runs again. `final`: it has had effects and has ended, and each
+ * repeat of the request gets the same error.
  */
 export type Remains = 'effects' | 'final';
 
@@ -93,7 +93,7 @@ export const callPrefixOf = ({ actor, request, keyed, chosenId, reminder }: Call
 
 /**
  * `durable`: the outcome is stored with the request, so every repetition gets the same answer. Otherwise the answer holds only for the
- * attempt that got it. `isRead`: the call of an actor has stored at most its outcome. A repetition says so only in the work of a reminder.
+ * attempt that got it. `isRead`: the call of an actor has stored at most its outcome.
  * A failure with `isRead` is what the code has thrown for a call with `onlyReads`.
  */
 export type Answer =
@@ -104,7 +104,7 @@ export const failure = (error: KelpieErrorData): Answer => ({ ok: false, error }
 
 /** Whether a caller should repeat the request by itself, because it may succeed soon. */
 export const isTransient = ({ error, remains }: Extract<Answer, { readonly ok: false }>): boolean =>
-  isRetriable(error.code) && error.unserved !== true && !(error.stored === true && remains === 'final');
+  isRetriable(error.code) && error.unserved !== true && error.blocked !== true && !(error.stored === true && remains === 'final');
 
 /**
  * The error that ends the attempts of a request. The deadline may cut the last attempt short, so a timeout also gives the reason for the

@@ -12,6 +12,12 @@ import type { Call, KeyedRequest } from './call.js';
 
 export type { KeyedRequest };
 
+export interface Digest {
+  readonly digest: string;
+  /** The call of an actor has stored nothing but its outcome. */
+  readonly isRead?: true;
+}
+
 const DIGEST_FIELDS = { digest: 'string' } as const;
 
 export const requestDigest = ({ operation, payload }: Pick<Call, 'operation' | 'payload'>): string => digestOf({ operation, payload });
@@ -23,7 +29,7 @@ export const keyedOf = (call: Call): KeyedRequest | undefined =>
 /** Follows the key of an outcome. Request ids do not hold this byte, and the chunks of an outcome follow another one. */
 const DIGEST = Uint8Array.of(1);
 
-const mismatch = (actor: ActorKey, request: RequestId): KelpieError =>
+export const idMismatch = (actor: ActorKey, request: RequestId): KelpieError =>
   new KelpieError(
     'idempotency-mismatch',
     `idempotency key or request id ${request} of ${actor} was used for another operation or argument; use a new one for a new request`,
@@ -37,14 +43,14 @@ export function refusalOf(
   joining: KeyedRequest | undefined,
 ): KelpieError | undefined {
   if (open === undefined || joining === undefined) return undefined;
-  if (open.digest !== joining.digest) return mismatch(actor, request);
+  if (open.digest !== joining.digest) return idMismatch(actor, request);
   if (open.caller === joining.caller || open.caller === '' || joining.caller === '') return undefined;
   return new KelpieError('in-progress', `the request with idempotency key ${request} of ${actor} is still running; retry later`);
 }
 
 /** Adds the digest to the transaction that writes the outcome. */
-export const writeDigest = (transaction: Transaction, outcome: Bytes, { digest }: Pick<KeyedRequest, 'digest'>): void =>
-  transaction.set(join(outcome, DIGEST), encodeRecord({ digest }));
+export const writeDigest = (transaction: Transaction, outcome: Bytes, { digest, isRead }: Digest): void =>
+  transaction.set(join(outcome, DIGEST), encodeRecord({ digest, isRead }));
 
 /** Undefined for an outcome without one. Errors: `corrupted`. */
 export async function readDigest(
@@ -53,9 +59,9 @@ export async function readDigest(
   outcome: Bytes,
   actor: ActorKey,
   request: RequestId,
-): Promise<string | undefined> {
+): Promise<Digest | undefined> {
   const stored = await read(transaction, join(outcome, DIGEST));
-  return stored && decodeRecord<{ readonly digest: string }>(stored, `digest of request ${request} of ${actor}`, DIGEST_FIELDS).digest;
+  return stored && decodeRecord<Digest>(stored, `digest of request ${request} of ${actor}`, DIGEST_FIELDS);
 }
 
 /** Errors: `idempotency-mismatch` when the outcome belongs to another request, `corrupted`. */
@@ -68,5 +74,5 @@ export async function checkDigest(
   request: RequestId,
 ): Promise<void> {
   const found = await readDigest(transaction, read, outcome, actor, request);
-  if (found !== undefined && found !== digest) throw mismatch(actor, request);
+  if (found !== undefined && found.digest !== digest) throw idMismatch(actor, request);
 }

@@ -10,10 +10,11 @@ export type CallMismatch = {
   readonly target: string;
   readonly operation: string;
   /**
-   * `changed`: this call has another operation or argument. `replaced`: the run calls another actor in place of this earlier call. `omitted`: it
-   * ends without this earlier call. `skipped`: a reminder that has failed gives up, by returning without any call. Only that run succeeds.
+   * `changed`: the run makes this earlier effect with another argument. `replaced`: it makes another effect in its place. `omitted`: it ends without
+   * it. For a record without an input, `state`: the stored state has changed; `unordered`: it has a parallel namesake, and reads have come or gone.
+   * `skipped` is only in stored traces: a reminder has given up, by returning without any call.
    */
-  readonly how: 'changed' | 'replaced' | 'omitted' | 'skipped';
+  readonly how: 'changed' | 'replaced' | 'omitted' | 'state' | 'unordered' | 'skipped';
 };
 
 type Operation = { readonly actor: string; readonly request: string; readonly operation: string };
@@ -31,27 +32,37 @@ export type RepeatEvent =
   | ({ readonly type: 'operation.resume' } & Operation)
   /** An interrupted operation has ended, or any has failed after an effect. `outcome` is `ok` or the code of its error. */
   | ({ readonly type: 'operation.finish'; readonly outcome: string } & Operation)
-  /** Kelpie no longer retries it. */
+  /** It is listed for an operator, since its error will not pass by itself or has lasted for `finishMicros`. Kelpie still retries it. */
   | ({ readonly type: 'operation.stall'; readonly code: string; readonly effects: number } & Operation)
-  /** An operator has dropped a stalled or unfinished operation. */
+  /** An operator has it run again now. */
+  | ({ readonly type: 'operation.retry' } & Operation)
+  /** The node begins to store an operator's drop of an unfinished operation, and has stored it. */
+  | ({ readonly type: 'operation.dropping' } & Operation)
   | ({ readonly type: 'operation.drop' } & Operation)
+  /** The actor refuses waiting calls that would write, since it has a listed operation. */
+  | { readonly type: 'operation.block'; readonly actor: string; readonly calls: number }
   /** The actor turns back this waiting call, since its own operation waits for `caller`. */
   | { readonly type: 'call.cycle'; readonly actor: string; readonly request: string; readonly caller: string };
 
-export const MISMATCH_REMEDY = [
-  'make the same calls in every run, and get values from outside of Kelpie through ctx.record',
-  'do the same for a timer in a parallel branch, and for state that a cycle of calls may change',
-  'use ctx.wallMicros() if only some runs read Date',
+const SAME_EFFECTS = [
+  'make the same effects in every run',
+  "take values from outside of Kelpie, and state that a cycle of calls may change, through ctx.record('name', null, () => value)",
   'under startNode, run node --import kelpie-dst/kelpie/register for libraries such as uuid',
 ].join('; ');
 
+const DECLARE_INPUT = "declare what the record depends on, as in ctx.record('charge', { cents }, (input, key) => charge(input, key))";
+
+export const remedyOf = (how: CallMismatch['how']): string => (how === 'state' || how === 'unordered' ? DECLARE_INPUT : SAME_EFFECTS);
+
 export function mismatchText({ actor, target, operation, how }: CallMismatch): string {
-  const call = `${operation} of ${target}`;
+  const effect = actor === target ? `record ${operation}` : `call of ${operation} of ${target}`;
   const difference = {
-    changed: `calls ${call} with another operation or argument than before`,
-    replaced: `calls another actor where it called ${call} before`,
-    omitted: `ends without its earlier call of ${call}, which is not undone`,
-    skipped: `succeeds without its earlier call of ${call}, which may have taken effect`,
+    changed: `makes its ${effect} with another ${actor === target ? 'input' : 'argument'} than before`,
+    replaced: `makes another effect in place of its earlier ${effect}`,
+    omitted: `ends without its earlier ${effect}, which is not undone`,
+    state: `finds another state than before, so its ${effect} may no longer be the same work`,
+    unordered: `cannot tell its parallel records ${operation} apart`,
+    skipped: `succeeds without its earlier ${effect}, which may have taken effect`,
   }[how];
   return `${actor} runs again and ${difference}`;
 }
@@ -61,7 +72,10 @@ export const REPEAT_SENTENCES: Sentences<RepeatEvent> = {
   'operation.interrupt': ({ actor, operation, code }) => `${operation} of ${actor} is interrupted after a possible effect: ${code}`,
   'operation.resume': ({ actor, operation }) => `${actor} continues its unfinished ${operation}`,
   'operation.finish': ({ actor, operation, outcome }) => `${actor} has finished its ${operation}: ${outcome}`,
-  'operation.stall': ({ actor, operation, code }) => `${operation} of ${actor} stalls, and waits for an operator: ${code}`,
+  'operation.stall': ({ actor, operation, code }) => `${operation} of ${actor} stalls, and is listed for an operator: ${code}`,
+  'operation.retry': ({ actor, operation }) => `retries ${operation} of ${actor} for an operator`,
+  'operation.dropping': ({ actor, operation }) => `begins to drop ${operation} of ${actor}`,
   'operation.drop': ({ actor, operation }) => `drops ${operation} of ${actor}`,
+  'operation.block': ({ actor, calls }) => `${actor} has a stalled operation, and refuses calls that would write: ${calls}`,
   'call.cycle': ({ actor, caller }) => `${actor} turns back a call of ${caller}, since they wait for each other`,
 };

@@ -110,7 +110,7 @@ test('a credential in a thrown error reaches no caller, log or store', async () 
     },
     { log: { level: 'trace' } },
   );
-  expect(message).toBe('no route to postgres://***@db/shop?key=*** with ***');
+  expect(message).toBe('no route to postgres://***@db/*** with ***');
   expect(log.join('')).toContain(message);
   const stored = readFileSync(join(directory, 'store/data.mdb'), 'latin1');
   expect(stored).toContain('*** is wrong');

@@ -9,6 +9,7 @@ import type { Execution, Executor, Task } from '../actor/execution.js';
 import type { Json } from '../values/json.js';
 import { fromStoredText, toStoredText } from '../values/stored-values.js';
 import type { StoredJournal } from '../repeats/stored-journal.js';
+import type { Firing } from '../repeats/unfinished-records.js';
 import type { Runtime } from '../runtime.js';
 import type { InvocationReminders } from './invocation-reminders.js';
 
@@ -23,21 +24,13 @@ export interface DeliveredReminder {
 /** The context of an invocation has the reminders as the runtime uses them. */
 const remindersOf = (ctx: ActorContext<unknown>): InvocationReminders => ctx.reminders as InvocationReminders;
 
-/** Code that counts its failures may do something else in a later attempt, such as a refund. So it decides itself when to give up. */
-function watched(reminder: Reminder, watch: { hasReadFailures: boolean }): Reminder {
-  const get = (): number => {
-    watch.hasReadFailures = true;
-    return reminder.failures;
-  };
-  // A log of the whole reminder counts nothing.
-  const toJSON = (): Reminder => reminder;
-  return Object.defineProperties({ ...reminder }, { failures: { get }, toJSON: { value: toJSON } });
+/** The due time that an unfinished operation serves. It goes on even if a hook or a call in a cycle has changed the reminder meanwhile. */
+function firingIn(journal: StoredJournal): Reminder | undefined {
+  const { firing } = journal.details;
+  return firing && journal.hasEffect ? { ...firing, payload: fromStoredText(firing.payload) as Json } : undefined;
 }
 
-/** The due time that an operator retries after it has stalled. */
-function detachedIn({ details: { firing, isDetached } }: StoredJournal): Reminder | undefined {
-  return isDetached && firing && { ...firing, payload: fromStoredText(firing.payload) as Json };
-}
+const storedForm = (reminder: Reminder): Firing => ({ ...reminder, payload: toStoredText(reminder.payload, `reminder ${reminder.name}`) });
 
 export async function serveReminder(
   { emitter }: Runtime,
@@ -47,29 +40,24 @@ export async function serveReminder(
 ): Promise<Execution> {
   const { actor, request } = task.call;
   const { name, plannedBy } = due;
-  const watch = { hasReadFailures: false };
   const done = await executor.execute({
     ...task,
     async code(ctx, journal) {
       if (instance.onReminder === undefined) {
         throw new KelpieError('invalid-argument', `${actor.key} cannot serve reminder ${name}: its type has no onReminder`);
       }
-      const reminder = (await remindersOf(ctx).take(due)) ?? detachedIn(journal);
-      if (journal.isDropped) return;
-      if (reminder === undefined) {
-        // A hook or a call in a cycle may have changed the reminder between two runs. This run then stalls.
-        journal.details = { ...journal.details, isCancelled: true };
-        return;
-      }
-      journal.details = { ...journal.details, firing: { ...reminder, payload: toStoredText(reminder.payload, `reminder ${name}`) } };
-      await instance.onReminder(ctx, watched(reminder, watch));
+      const taken = await remindersOf(ctx).take(due);
+      const reminder = firingIn(journal) ?? taken;
+      if (journal.isDropped || reminder === undefined) return;
+      journal.details = { ...journal.details, firing: storedForm(reminder) };
+      // An earlier release has left it to this attempt.
+      if (journal.hasEffect && journal.state !== 'open') await journal.open();
+      await instance.onReminder(ctx, reminder);
     },
-    // The reminder has pauses of its own, in which other calls are served.
-    afterThrow: (isFinal, { details }) => (details.isDetached === true || (isFinal && !watch.hasReadFailures) ? 'stalls' : 'ends'),
   });
   // A call for a reminder that is no longer due commits nothing.
   if (done.kind === 'done' && done.commit !== null) emitter.count('reminders');
-  if (done.kind !== 'failed' || done.fate === 'continues') return done;
+  if (done.kind !== 'failed' || done.isUnfinished) return done;
   emitter.count('reminders.failed');
   emitter.emit(
     {
@@ -85,8 +73,6 @@ export async function serveReminder(
   );
   // Code that was stopped may still run.
   await executor.codeEnded;
-  await executor.execute(
-    hook((ctx) => (done.fate === 'stalls' ? remindersOf(ctx).detach(due) : remindersOf(ctx).postpone(due, done.error))),
-  );
+  await executor.execute(hook((ctx) => remindersOf(ctx).postpone(due, done.error)));
   return done;
 }

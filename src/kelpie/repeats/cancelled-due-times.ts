@@ -1,6 +1,6 @@
 /**
- * A reminder that throws after an effect waits for its next attempt, and other operations may cancel or replace it meanwhile. Its work is then
- * half done. So the commit of that change also lists the due time as stalled.
+ * An earlier release has left a reminder that has thrown after an effect to its next attempt (see `storage/upgrade.ts`), and other operations may
+ * cancel or replace it meanwhile. Its work is then half done. So the commit of that change also lists the due time as stalled.
  */
 import type { Transaction } from '../../core/ports.js';
 import type { ReminderChanges } from '../reminders/invocation-reminders.js';

@@ -17,8 +17,10 @@ export interface NestedCall {
 }
 
 /** It finds mistakes and guards against nobody, so a checksum is enough. */
+export const digestOfText = (operation: string, argument: string): string => crc32c(utf8(`${operation} ${argument}`)).toString(16);
+
 export const callDigest = ({ operation, payload }: Pick<Call, 'operation' | 'payload'>): string =>
-  crc32c(utf8(`${operation} ${JSON.stringify(payload)}`)).toString(16);
+  digestOfText(operation, JSON.stringify(payload));
 
 /** Undefined for the call of a client or the delivery of a reminder. */
 export function nestedCallOf(call: Call | null): NestedCall | undefined {

@@ -7,12 +7,31 @@ function run(stored) {
   return { inputs, random: recordedRandom((source, take) => inputs.next(source, take)) };
 }
 
-test('the values of ctx are read and stored as 0.10.0 has them, before all others', () => {
-  const { inputs, random } = run('[["int 1000",7],["time",5],["time",5]]');
-  const now = () => inputs.next('Date.now', () => 9);
-  const time = () => inputs.next('time', () => 6);
-  expect([now(), random.int(1_000), time(), now(), time()]).toEqual([9, 7, 5, 9, 5]);
-  expect(inputs.before(0)).toMatch(/^\[\["int 1000",7],\["time",5],\["time",5],\["Date.now",9,2],\["seed","[\da-f]{64}"]]$/);
+test('the values of ctx are read as 0.11.0 has stored them', () => {
+  const { inputs, random } = run('[["int 1000",7],["time",5],["time",6],["Date.now",9,2]]');
+  const now = () => inputs.next('Date.now', () => 1);
+  const time = () => inputs.next('time', () => 2);
+  expect([now(), random.int(1_000), time(), now(), time(), now()]).toEqual([9, 7, 5, 9, 6, 9]);
+});
+
+test('the clock advances at a tick, and otherwise once a second', () => {
+  const { inputs } = run();
+  const readAt = (real) => inputs.next('Date.now', () => real);
+  expect([readAt(5), readAt(700), inputs.tick(), readAt(701), readAt(1_700), readAt(1_701)]).toEqual([5, 5, undefined, 701, 701, 1_701]);
+});
+
+test.each([
+  ['makes', true],
+  ['leaves out', false],
+])('a repeat that %s a read gets the values that came before and after it', (_, reads) => {
+  const entries = [{ mayHaveEffect: false }, { mayHaveEffect: true }];
+  const values = (repeated, call) => {
+    const inputs = new RunInputs(new RealRandom(), { entries }, repeated);
+    const take = () => [inputs.next('Date.now', () => repeated), inputs.next('int', (random) => random.int(2 ** 40))];
+    return [take(), call(inputs, 0), take(), take(), call(inputs, 1)];
+  };
+  const first = values(0, (inputs, number) => void (entries[number].inputs = inputs.close(number)));
+  expect(values(2, (inputs, number) => void (reads && inputs.pass(number)))).toEqual(first);
 });
 
 test('no value comes twice, in one run, its forks, or two runs', () => {

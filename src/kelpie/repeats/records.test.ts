@@ -33,7 +33,7 @@ test('no caller retries a stored error', async () => {
   };
   const { eventLog } = await lab({ nodes: 1, operations, script: (stage) => stage.call('c', 'relay') });
   const runs = (name) => eventsOf(eventLog, 'invoke.start').filter(({ body }) => body.operation === name).length;
-  expect([runs('relay'), runs('work')]).toEqual([1, 2]);
+  expect([runs('relay'), runs('work')]).toEqual([1, 1]);
 });
 
 const storedCause = (thrown) => repeatedError(storedError(KelpieError.from(thrown), (text) => text.replaceAll('known-4711', '***'))).cause;
@@ -64,7 +64,7 @@ test('a stored cause has no credential', () => {
   const cause = storedCause(
     new AggregateError([Object.assign(new Error('to redis://:private-5@cache'), fields)], 'failed', { cause: fields }),
   );
-  const kept = { url: 'https://***@b/c?k=***', hint: '***' };
+  const kept = { url: 'https://***@b/***', hint: '***' };
   expect([{ ...cause.errors[0] }, cause.cause]).toEqual([{ name: 'Error', message: 'to redis://***@cache', ...kept }, kept]);
 });
 

@@ -18,25 +18,26 @@ async function storedKeys({ platform }) {
   return (await read(repeatKeys.journals)).length + (await read(repeatKeys.dueTimes)).length;
 }
 
-/** Runs the code twice under one key, with a crash of the node between. In the first run, `ben` rejects every call. */
+/** Runs the code under one key, with a crash of the node after its first run. Until then, `ben` rejects every call. */
 async function twice(code) {
-  let runs = 0;
+  let isFirst = true;
   const { result, eventLog } = await lab({
     nodes: 1,
     operations: {
       pay(ctx, amount) {
-        if (ctx.actor.id === 'ben' && runs === 1) throw new KelpieError('invalid-argument', 'frozen');
+        if (ctx.actor.id === 'ben' && isFirst) throw new KelpieError('invalid-argument', 'frozen');
         return (ctx.state.n += amount);
       },
       repay: (ctx, amount) => (ctx.state.n += amount),
       note: (ctx) => (ctx.state.isNoted = true),
-      work: (ctx) => code((id, argument, operation = 'pay') => ctx.call(labActor(id), operation, argument), ++runs === 1),
+      work: (ctx) => code((id, argument, operation = 'pay') => ctx.call(labActor(id), operation, argument), isFirst),
     },
     async script(stage) {
       const first = stage.call('teller', 'work', null, { ...KEY, deadlineMicros: 2 * SECOND });
       await stage.sleep(SECOND);
       stage.world.kill('n1');
       await first;
+      isFirst = false;
       stage.world.restart('n1');
       const second = await stage.call('teller', 'work', null, KEY);
       const balances = [];
@@ -45,7 +46,7 @@ async function twice(code) {
       return [outcomeOf(second), ...balances];
     },
   });
-  return [...result, ...eventsOf(eventLog, 'call.mismatch').map(({ body }) => body.how)].join(' ');
+  return [...result, ...new Set(eventsOf(eventLog, 'call.mismatch').map(({ body }) => body.how))].join(' ');
 }
 
 const transfer = (afterRefund) => async (pay, isFirst) => {
@@ -75,11 +76,13 @@ const paying = (first, end, second) => async (pay, isFirst) => {
   if (isFirst) await end();
 };
 const FIVE = ['ann', 5];
+const SIX = ['ann', 6];
+const READ = ['ann', null, 'get'];
 const REJECTED = 'idempotency-mismatch';
 
 test.each([
   ['the same calls', paying([FIVE], fail, [FIVE]), 'ok 5 0'],
-  ['a step that fails and is retried', paying([FIVE, ['ben', 1]], fail, [FIVE, ['ben', 2]]), 'ok 5 2'],
+  ['a rejection that has ended the first', paying([FIVE, ['ben', 1]], fail, [FIVE, ['ben', 2]]), 'invalid-argument 5 0'],
   ['no call at all', paying([FIVE], fail, []), `${REJECTED} 5 0 omitted`],
   ['another argument', paying([FIVE], fail, [['ann', 12]]), `${REJECTED} 5 0 changed`],
   ['another argument after a crash', paying([FIVE], hang, [['ann', 12]]), `${REJECTED} 5 0 changed`],
@@ -89,7 +92,10 @@ test.each([
   ['a crash after a refund', transfer(hang), 'invalid-argument 0 0'],
   ['a refund that was not awaited', hastyTransfer, 'invalid-argument 0 0'],
   ['a report to another actor', reacting(['cid', 30]), 'invalid-argument -30 0'],
-  ['only a read after the failure', reacting(['ann', 30, 'get']), 'ok -30 30'],
+  ['a read that a cache saves', paying([READ, FIVE, READ, SIX], fail, [FIVE, SIX]), 'ok 11 0'],
+  ['a read that a cache has saved', paying([FIVE, SIX], fail, [READ, FIVE, READ, SIX]), 'ok 11 0'],
+  ['a new effect after the earlier ones', paying([READ, FIVE], fail, [FIVE, SIX]), 'ok 11 0'],
+  ['a new effect before an earlier one', paying([FIVE], fail, [['ben', 1], FIVE]), `${REJECTED} 5 0 replaced`],
 ])('a second run with %s', async (_, code, expected) => {
   expect(await twice(code)).toBe(expected);
 });
@@ -204,10 +210,11 @@ test('a request id that returns after its kept time has all its effects again', 
   expect(result).toEqual([-60, 60]);
 });
 
-test('the journal of a request that nobody repeats expires', async () => {
+test('the journal of a rejected request expires', async () => {
+  const reject = () => Promise.reject(new KelpieError('not-found', 'no such order'));
   const { result } = await lab({
     ...SHORT,
-    operations: { work: (ctx) => ctx.call(labActor('ann'), 'add', null).then(fail) },
+    operations: { work: (ctx) => ctx.call(labActor('ann'), 'add', null).then(reject) },
     async script(stage) {
       await stage.call('teller', 'work', null, KEY);
       await stage.sleep(1.5 * SECOND);

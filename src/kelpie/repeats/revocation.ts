@@ -26,6 +26,20 @@ export interface Attempt {
 
 export const revokedOutcome = (request: RequestId): string => `kelpie has revoked ${request}`;
 
+/**
+ * Finds out what has become of a call whose outcome no run has got, and which a repeat leaves out. Returns its entry without an effect, or undefined
+ * if it has had one. Errors: any retriable `KelpieError`.
+ */
+export async function dismissed(entry: JournalEntry, call: OutgoingCall, send: Send): Promise<JournalEntry | undefined> {
+  const revoking = { ...renamed(call, entry), mayRepeat: true, revokes: true as const };
+  const response = await send(revoking).catch((thrown: unknown) => {
+    const error = KelpieError.from(thrown);
+    return error.retriable ? Promise.reject(error) : undefined;
+  });
+  const hasNoEffect = response?.isRead === true || response?.result === revokedOutcome(revoking.request);
+  return hasNoEffect ? withNextId({ ...entry, mayHaveEffect: false }) : undefined;
+}
+
 /** `store` saves the entry once it has a new id. Errors: any `KelpieError`, which is `unsure` unless no copy of the call can take effect. */
 export async function sendAttempt(attempt: Attempt, store: () => Promise<void>): Promise<CallResponse> {
   const { entry, isOpen, send } = attempt;
@@ -45,7 +59,7 @@ export async function sendAttempt(attempt: Attempt, store: () => Promise<void>):
   // The first copy was quicker.
   if (response.result !== revokedOutcome(call.request)) return response;
   const { hasRemains: _, ...withoutRemains } = entry;
-  attempt.entry = withNextId(withoutRemains, call);
+  attempt.entry = withNextId(withoutRemains);
   if (rejection !== undefined) throw rejection;
   await store();
   return send(renamed(watched, attempt.entry));

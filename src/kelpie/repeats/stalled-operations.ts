@@ -1,4 +1,4 @@
-/** What an operator can do about operations that Kelpie cannot finish. */
+/** What an operator can do about operations that keep failing after an effect. */
 import type { Micros } from '../../core/ports.js';
 import type { NodeAccess } from '../node-service.js';
 import { nextKey } from '../storage/keys.js';
@@ -6,7 +6,7 @@ import { inTransaction, readRange } from '../storage/store.js';
 import { KelpieError } from '../values/errors.js';
 import { parseActorKey, requestId } from '../values/ids.js';
 import { dropUnowned } from './failing-operations.js';
-import { actorIn, decodeUnfinished, type StalledOperation, type StalledRecord, unfinishedKeys } from './unfinished-records.js';
+import { actorIn, decodeUnfinished, type StalledOperation, type StalledRecord, stallIn, unfinishedKeys } from './unfinished-records.js';
 
 /** Names a stalled operation. An item of `list` is one. */
 export type StalledName = Pick<StalledOperation, 'actor' | 'request'>;
@@ -15,9 +15,12 @@ export type StalledName = Pick<StalledOperation, 'actor' | 'request'>;
 export interface StalledOperations {
   /** Up to 100, sorted by actor and request. For the next ones, pass the last as `after`. */
   list(after?: StalledName): Promise<readonly StalledOperation[]>;
-  /** Runs it again, from its journal. It is listed again if it stalls again. Errors: `not-found`, and those of a call. */
+  /**
+   * Runs it again now, from its journal, even if its state has changed or it has taken nodes down. It stays listed until it gets further.
+   * Errors: `not-found`, and those of a call.
+   */
   retry(operation: StalledName): Promise<void>;
-  /** Removes it from the list, or ends an operation that is still being retried. Its effects stay. Errors: `not-found`, and those of a call. */
+  /** Ends it, even if it is not listed yet, and frees its actor. Its effects stay. Errors: `not-found`, and those of a call. */
   drop(operation: StalledName): Promise<void>;
 }
 
@@ -37,17 +40,8 @@ export function stalledOperations({ runtime, dispatcher }: Pick<NodeAccess, 'run
         readRange(read.snapshot, from, end, PAGE),
       );
       return items.map((item) => {
-        const { request, operation, error, effects, effectCount, stalledMicros, isRetried } = decodeUnfinished<StalledRecord>(item);
-        return {
-          actor: actorIn(item.key).key,
-          request,
-          operation,
-          error,
-          effects,
-          effectCount,
-          stalledMicros,
-          ...(isRetried && { isRetried }),
-        };
+        const record = decodeUnfinished<StalledRecord>(item);
+        return { actor: actorIn(item.key).key, request: record.request, operation: record.operation, ...stallIn(record) };
       });
     },
     retry: (operation) => order('retry', operation),

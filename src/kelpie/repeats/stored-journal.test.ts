@@ -85,14 +85,3 @@ test('a journal whose deletion has failed still has keys to delete', async () =>
   });
   expect(keys).toBeGreaterThan(0);
 });
-
-test('a record that returns after its operation has stalled stores nothing', async () => {
-  const outcome = await inNode(async ({ runtime, journal, load }) => {
-    const record = { ...SENT, target: actor.key };
-    const own = await opened(journal(), record);
-    const slow = own.records.run(0, record, () => runtime.platform.clock.sleep(5 * SECOND).then(() => ({ result: 1 })));
-    await own.stall(new KelpieError('timeout', 'too slow'));
-    return [(await slow)?.code, (await load()).entries[0].result];
-  });
-  expect(outcome).toEqual(['timeout', undefined]);
-});

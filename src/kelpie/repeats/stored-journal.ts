@@ -8,7 +8,7 @@ import { RESERVE_SHARE } from '../storage/reserve.js';
 import { decodeRecord, encodeRecord } from '../storage/sealed.js';
 import { inTransaction } from '../storage/store.js';
 import { upgradedJournal } from '../storage/upgrade.js';
-import { KelpieError } from '../values/errors.js';
+import { KelpieError, type KelpieErrorData } from '../values/errors.js';
 import {
   binds,
   hasEffect,
@@ -20,15 +20,23 @@ import {
   writeArgument,
   writeEntry,
 } from './journal-entries.js';
+import { callDigest } from './nested-call.js';
 import { Records } from './records.js';
 import { dueTimeOf, repeatKeys } from './repeat-keys.js';
-import { recordOf, type Stall, type StalledRecord, unfinishedKeys, type UnfinishedRecord } from './unfinished-records.js';
+import { errorText, recordOf, type Stall, type StalledRecord, unfinishedKeys, type UnfinishedRecord } from './unfinished-records.js';
 
 /**
- * `open`: the operation is unfinished. `stalled`: it waits for an operator. `ended`: it has thrown, and the journal is kept for repeats of its
- * request.
+ * `open`: the operation is unfinished. `ended`: it has thrown or was dropped, and the journal is kept for repeats of its request. For `stalled`, see
+ * `storage/upgrade.ts`.
  */
 export type JournalState = 'absent' | 'open' | 'stalled' | 'ended';
+
+/** What has ended an operation after an effect. */
+interface Rejection {
+  readonly error: KelpieErrorData;
+  /** Of the call that was rejected. */
+  readonly digest: string;
+}
 
 export interface JournalHeader {
   readonly entries: number;
@@ -39,9 +47,14 @@ export interface JournalHeader {
   /** `ended` when absent. */
   readonly state?: JournalState;
   readonly isDropped?: true;
-  /** Of a reminder that has thrown after an effect: see `cancelled-due-times.ts`. */
+  readonly rejection?: Rejection | undefined;
+  /** See `cancelled-due-times.ts`. */
   readonly ifCancelled?: StalledRecord | undefined;
 }
+
+const REJECTION_LENGTH_MAX = 10_000;
+
+const keptError = (error: KelpieError): KelpieErrorData => ({ ...error.toData(), message: error.message.slice(0, REJECTION_LENGTH_MAX) });
 
 const HEADER = { entries: 'number', keptMicros: 'number' } as const;
 
@@ -51,8 +64,6 @@ export const KEPT_FACTOR = 24;
 const ENTRIES_PER_TRANSACTION = 1_000;
 /** Nine digits, with room for new ids. */
 const NAMES = { min: 100_000_000, max: 990_000_000 } as const;
-const LISTED_EFFECTS_MAX = 50;
-const LISTED_ERROR_LENGTH_MAX = 1_000;
 
 /** Errors: `corrupted`. */
 export const decodeHeader = (bytes: Bytes, name: string): JournalHeader => decodeRecord<JournalHeader>(bytes, name, HEADER);
@@ -68,6 +79,8 @@ export class StoredJournal {
   details: Pick<UnfinishedRecord, 'firing' | 'isDetached' | 'isCancelled' | 'restarts'> = {};
   /** An operator has ended the operation, and may have undone its effects by hand. So a repeat of its request must not continue it. */
   isDropped = false;
+  /** Each repeat of the request gets it. The state may have changed since, so the code does not run again. */
+  rejection: Rejection | undefined;
   readonly #runtime: JournalRuntime;
   readonly #held: HeldClaim;
   readonly #call: Call | null;
@@ -113,6 +126,11 @@ export class StoredJournal {
 
   get state(): JournalState {
     return this.#state;
+  }
+
+  /** What the list of stalled operations has about it. */
+  get stall(): Stall | undefined {
+    return this.#stall;
   }
 
   get records(): Records {
@@ -187,13 +205,13 @@ export class StoredJournal {
   }
 
   /** Does nothing to a journal that is in memory already. Errors: `corrupted`, and those of the database. */
-  async load(transaction: Transaction): Promise<void> {
+  async load(transaction: Transaction, stall?: Stall): Promise<void> {
     if (this.#call === null || this.#state !== 'absent') return;
     const { begin } = repeatKeys.journal(this.#call);
     const bytes = await transaction.get(begin);
     if (bytes === undefined) return;
     const name = journalName(this.#call);
-    const { entries: count, state = 'ended', isDropped = false } = decodeHeader(bytes, name);
+    const { entries: count, state = 'ended', isDropped = false, rejection } = decodeHeader(bytes, name);
     const entries = upgradedJournal(await readEntries(transaction, begin, count, name));
     this.#assert(entries.length === count, 'a stored journal has all its entries');
     this.#entries = entries.map((entry, number) => (this.#fits(number, entry) ? entry : shortened(entry)));
@@ -205,6 +223,8 @@ export class StoredJournal {
     this.#storedState = undefined;
     this.#storedCount = count;
     this.isDropped = isDropped;
+    this.rejection = rejection;
+    this.#stall = stall;
   }
 
   /** Saves the entries, and marks the operation as unfinished. This and the methods that end it fail like `save`. */
@@ -220,7 +240,8 @@ export class StoredJournal {
 
   /** A journal that binds no repeat is deleted. `error` is what the code has thrown. */
   end(error?: KelpieError): Promise<void> {
-    this.#stall = error !== undefined && this.isOfDelivery && this.hasEffect ? stallOf(this.#runtime, this.#entries, error) : undefined;
+    const call = this.#call;
+    if (error !== undefined && call !== null && this.hasEffect) this.rejection = { error: keptError(error), digest: callDigest(call) };
     const hasUsedUpIds = !this.#isNamed && this.#entries.some(({ undone }) => undone !== undefined);
     return this.#enter(hasUsedUpIds || this.#entries.some(binds) ? 'ended' : 'absent');
   }
@@ -235,17 +256,31 @@ export class StoredJournal {
     return this.#enter('absent');
   }
 
-  async stall(error: KelpieError): Promise<Stall> {
-    const stall = stallOf(this.#runtime, this.#entries, error);
+  /** The next save lists the operation for an operator, or takes it off the list. Returns whether that is a change. */
+  list(stall: Stall | undefined): boolean {
+    if (stall === this.#stall) return false;
     this.#stall = stall;
     this.#storedState = undefined;
-    await this.#enter('stalled');
-    return stall;
+    return true;
+  }
+
+  /** `onReminder` has thrown. Its next run gets that in `failures` and `error`. */
+  countFailure(error: KelpieError): void {
+    const { firing } = this.details;
+    if (firing === undefined || !this.hasEffect) return;
+    this.details = { ...this.details, firing: { ...firing, failures: firing.failures + 1, error: errorText(error) } };
+    this.#storedState = undefined;
+  }
+
+  /** An operator accepts the state on which its records without an input now run. */
+  trustState(): void {
+    for (const [number, entry] of this.#entries.entries()) if (entry.seen !== undefined) this.set(number, { ...entry, seen: undefined });
   }
 
   /** The end of the operation could not be stored, so it is still unfinished. */
   reopen(): void {
     this.isDropped = false;
+    this.rejection = undefined;
     this.#state = 'open';
   }
 
@@ -280,7 +315,7 @@ export class StoredJournal {
     const page = numbers.slice(0, ENTRIES_PER_TRANSACTION).map((number) => [number, this.#entries[number] as JournalEntry] as const);
     // The header counts no entry that may not be stored yet.
     const firstUnwritten = numbers[ENTRIES_PER_TRANSACTION] ?? this.#entries.length;
-    const header = this.#header(call, Math.max(firstUnwritten, this.#storedCount), state);
+    const header = this.#header(Math.max(firstUnwritten, this.#storedCount), state);
     this.#storedState = undefined;
     await inTransaction(this.#runtime, journalName(call), async (transaction) => {
       if ((await parts.fence(transaction, this.#held)) !== undefined) {
@@ -299,9 +334,8 @@ export class StoredJournal {
     for (const [number, entry] of page) if (this.#entries[number] === entry) this.#unsaved.delete(number);
   }
 
-  #header(call: Call, entries: number, state: JournalState): JournalHeader {
-    const ifCancelled = state === 'ended' && this.#stall !== undefined ? { ...recordOf(call), ...this.details, ...this.#stall } : undefined;
-    return { ...journalHeader(this.#runtime, entries, state), ifCancelled, ...(this.isDropped && { isDropped: true }) };
+  #header(entries: number, state: JournalState): JournalHeader {
+    return { ...journalHeader(this.#runtime, entries, state), rejection: this.rejection, ...(this.isDropped && { isDropped: true }) };
   }
 
   #writeState(transaction: Transaction, call: Call, state: JournalState): void {
@@ -310,7 +344,7 @@ export class StoredJournal {
     const record = { ...recordOf(call), ...this.details };
     if (state === 'open') transaction.set(unfinished, encodeRecord(record));
     else transaction.clear(unfinished);
-    if (state === 'stalled') transaction.set(stalled, encodeRecord({ ...record, ...this.#stall }));
+    if (isKept && this.#stall !== undefined) transaction.set(stalled, encodeRecord({ ...record, ...this.#stall }));
     else transaction.clear(stalled);
     for (const pin of pins) {
       if (isKept) transaction.set(pin, encodeRecord({}));
@@ -327,18 +361,6 @@ export class StoredJournal {
 export function journalHeader({ config, clusterClock }: Runtime, entries: number, state: JournalState): JournalHeader {
   const keptMicros = state === 'ended' ? KEPT_FACTOR * config.outcomeKeptMicros : Number.MAX_SAFE_INTEGER;
   return { entries, keptMicros, stamp: clusterClock.stamp(), state };
-}
-
-export function stallOf({ platform }: Runtime, entries: readonly JournalEntry[], { code, message }: Stall['error']): Stall {
-  const effects = entries.filter(hasEffect);
-  return {
-    error: { code, message: message.slice(0, LISTED_ERROR_LENGTH_MAX) },
-    effects: effects
-      .slice(0, LISTED_EFFECTS_MAX)
-      .map(({ target, operation, result }) => ({ actor: target, operation, isCertain: result !== undefined })),
-    effectCount: effects.length,
-    stalledMicros: platform.clock.wallMicros(),
-  };
 }
 
 /** The keys outside of the journal that show its state. */

@@ -2,7 +2,7 @@
  * The records of operations that have begun to have effects and have not ended. Each is written and deleted together with its journal.
  *
  *     kelpie/unfinished/{actor}/{request}    UnfinishedRecord: its actor runs it before anything else
- *     kelpie/stalled/{actor}/{request}       StalledRecord: it waits for an operator
+ *     kelpie/stalled/{actor}/{request}       StalledRecord: it is also listed for an operator
  */
 import type { Bytes, KeyValue, Micros, ReadTransaction } from '../../core/ports.js';
 import type { Reminder } from '../actor/actor.js';
@@ -12,17 +12,22 @@ import { decodeRecord } from '../storage/sealed.js';
 import { readRange } from '../storage/store.js';
 import type { KelpieErrorCode } from '../values/errors.js';
 import { type ActorKey, type ActorRef, parseActorKey, type RequestId, requestId } from '../values/ids.js';
-import { fromUtf8, utf8 } from '../values/json.js';
+import { fromUtf8, type Json, utf8 } from '../values/json.js';
 
 /** A reminder with its payload as stored text. */
 export type Firing = Omit<Reminder, 'payload'> & { readonly payload: string };
 
+/** The longest error text that a reminder keeps. */
+export const ERROR_LENGTH_MAX = 200;
+
+export const errorText = ({ code, message }: Stall['error']): string => `${code}: ${message}`.slice(0, ERROR_LENGTH_MAX);
+
 /** The call without its argument, which is in the journal. */
 export interface UnfinishedRecord
   extends Pick<Call, 'request' | 'operation' | 'chain' | 'keyed' | 'chosenId' | 'reminder' | 'callerRequest'> {
-  /** What `onReminder` has got. */
+  /** What `onReminder` gets. */
   readonly firing?: Firing | undefined;
-  /** The reminder no longer has this due time, since it has stalled. */
+  /** The reminder no longer has this due time: see `storage/upgrade.ts`. */
   readonly isDetached?: true | undefined;
   /** Another operation has cancelled or replaced the reminder, so its actor no longer lists it. */
   readonly isCancelled?: true | undefined;
@@ -43,24 +48,30 @@ export interface Effect {
   /** The called actor, or the actor itself for `ctx.record`. */
   readonly actor: string;
   readonly operation: string;
+  /** Its argument or input, without credentials. One of over 300 characters is a string with the beginning of its JSON. */
+  readonly argument?: Json;
+  /** The idempotency key that the function of a record has got. */
+  readonly key?: string;
   /** False if no run has got its result, so that it may or may not have taken effect. */
   readonly isCertain: boolean;
 }
 
 export interface Stall {
+  /** That of the operation, or the name and payload of the reminder. It is shown like that of an effect, up to 2,000 characters. */
+  readonly argument?: Json;
   readonly error: { readonly code: KelpieErrorCode; readonly message: string };
   /** The first 50 effects, in their order. */
   readonly effects: readonly Effect[];
   readonly effectCount: number;
   /** Unix time, by the wall clock of the node that last found this error. */
   readonly stalledMicros: Micros;
-  /** Kelpie still tries to finish it, and has failed for half a minute. Its actor is blocked, or cannot be activated. */
+  /** Its error may pass by itself, as in an outage, and has lasted for half a minute but not yet for `finishMicros`. */
   readonly isRetried?: true;
 }
 
 export type StalledRecord = UnfinishedRecord & Stall;
 
-/** An operation that has had effects, and that Kelpie cannot finish. */
+/** An operation that has had effects and keeps failing. Kelpie still retries it, and its actor serves only reads. */
 export interface StalledOperation extends Stall {
   readonly actor: string;
   readonly request: string;
@@ -90,6 +101,15 @@ export const requestIn = (key: Bytes): RequestId => requestId(fromUtf8(key).spli
 /** Errors: `corrupted`. */
 export const decodeUnfinished = <T extends UnfinishedRecord>({ key, value }: KeyValue): T =>
   decodeRecord<UnfinishedRecord>(value, fromUtf8(key), FIELDS) as T;
+
+export const stallIn = ({ argument, error, effects, effectCount, stalledMicros, isRetried }: StalledRecord): Stall => ({
+  ...(argument !== undefined && { argument }),
+  error,
+  effects,
+  effectCount,
+  stalledMicros,
+  ...(isRetried && { isRetried }),
+});
 
 /** Errors: `corrupted`, and those of the database. */
 export async function readRecords<T extends UnfinishedRecord>(transaction: ReadTransaction, { begin, end }: KeySpan): Promise<T[]> {

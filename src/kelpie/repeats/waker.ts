@@ -1,30 +1,32 @@
 /**
  * Activates the actors that have unfinished operations, so that these end even if nobody calls. The node that looks for due reminders does this
- * too. Most operations end between two looks, and need nothing. One that keeps failing is listed for the operator.
+ * too. Most operations end between two looks, and need nothing. One whose actor cannot be activated is listed for the operator.
  */
 import type { Bytes, Micros } from '../../core/ports.js';
 import { batchSize } from '../buggify.js';
 import type { NodeAccess } from '../node-service.js';
 import { growingPauseMicros } from '../primitives/retry.js';
+import { LISTED_AFTER_MICROS } from '../settings/limits.js';
 import { nextKey } from '../storage/keys.js';
 import { inTransaction, readRange } from '../storage/store.js';
-import { KelpieError, type KelpieErrorData } from '../values/errors.js';
+import { KelpieError } from '../values/errors.js';
 import { fromUtf8 } from '../values/json.js';
 import { listFailing } from './failing-operations.js';
+import type { MaskingRuntime } from './stalls.js';
 import { actorIn, requestIn, unfinishedKeys } from './unfinished-records.js';
 
 /** Between two wakes for one operation. Its actor may be running it, or may have lost its node again. */
 const PAUSE = { min: 1_000_000, max: 10_000_000 } as const;
 /** All wakes together take at most this part of the calls that the node may have open. */
 const MAILBOX_PART = 4;
-/** Longer than a takeover from a dead node takes under the default settings. */
-const LISTED_AFTER_MICROS: Micros = 30_000_000;
+
+type Access = NodeAccess<MaskingRuntime['parts']>;
 
 interface Seen {
   wakes: number;
   /** When its actor may be woken next; infinite during a wake. */
   nextMicros: Micros;
-  /** Since then, each wake has failed or has found the operation failing. */
+  /** Since then, each wake has failed. */
   failingMicros?: Micros | undefined;
 }
 
@@ -36,7 +38,7 @@ export class Waker {
   #open = 0;
 
   /** Looks at the next page of records. Errors: `store-unavailable`. */
-  async look(access: NodeAccess): Promise<void> {
+  async look(access: Access): Promise<void> {
     const { runtime } = access;
     const { begin, end } = unfinishedKeys.all;
     const room = Math.min(runtime.capacities.deliveries, Math.ceil(runtime.config.mailbox / MAILBOX_PART) - this.#open);
@@ -58,7 +60,7 @@ export class Waker {
     this.#seen = new Map();
   }
 
-  async #wake(access: NodeAccess, key: Bytes, seen: Seen): Promise<void> {
+  async #wake(access: Access, key: Bytes, seen: Seen): Promise<void> {
     const { emitter, platform } = access.runtime;
     seen.nextMicros = Number.POSITIVE_INFINITY;
     this.#open += 1;
@@ -69,7 +71,7 @@ export class Waker {
 }
 
 /** Errors: `invalid-argument` for a damaged key, and those of `listFailing`. */
-async function wake({ runtime, dispatcher }: NodeAccess, key: Bytes, seen: Seen): Promise<void> {
+async function wake({ runtime, dispatcher }: Access, key: Bytes, seen: Seen): Promise<void> {
   const { emitter, platform } = runtime;
   const actor = actorIn(key);
   const request = requestIn(key);
@@ -80,11 +82,11 @@ async function wake({ runtime, dispatcher }: NodeAccess, key: Bytes, seen: Seen)
     const { code, message } = answer.error;
     emitter.workFailed('wake', { code, message: `${actor.key} has a half-done operation, and cannot continue it: ${message}` }, actor.key);
   }
-  const error = answer.ok ? (answer.result as KelpieErrorData | null) : answer.error;
-  if (error === null) {
+  if (answer.ok) {
     seen.failingMicros = undefined;
     return;
   }
   seen.failingMicros ??= startMicros;
-  if (platform.clock.monotonicMicros() - seen.failingMicros >= LISTED_AFTER_MICROS) await listFailing(runtime, actor, request, error);
+  if (platform.clock.monotonicMicros() - seen.failingMicros >= LISTED_AFTER_MICROS)
+    await listFailing(runtime, actor, request, answer.error);
 }

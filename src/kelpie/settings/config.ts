@@ -23,7 +23,7 @@ export interface KelpieConfig {
   readonly leaseSkewMicros: Micros;
   /** Longest time of a call on this node, waiting included. */
   readonly invocationMicros: Micros;
-  /** How long an actor retries an interrupted operation that keeps failing, before the operation stalls and other calls go on. */
+  /** How long an operation may fail with an error that can pass, such as that of a record, before the node logs and counts it as stalled. */
   readonly finishMicros: Micros;
   /** An actor without calls for this long is deactivated, unless its type has a setting of its own. */
   readonly idleMicros: Micros;

@@ -8,7 +8,7 @@ import { givenToCode } from '../actor/context-errors.js';
 import { batchSize } from '../buggify.js';
 import type { KelpieEvent } from '../events/kelpie-events.js';
 import type { HeldClaim } from '../ownership/claims.js';
-import { KelpieError, checkCallOptions } from '../values/errors.js';
+import { asRefusal, KelpieError, checkCallOptions } from '../values/errors.js';
 import { checkTextBytes, type Json, utf8 } from '../values/json.js';
 import { fromStoredText, toStoredText } from '../values/stored-values.js';
 import { nextKey, span } from './keys.js';
@@ -108,8 +108,13 @@ export interface InvocationKv extends ActorKv {
   writes(): WriteSet;
 }
 
-/** Makes the key-value space of one invocation. `check` throws once the invocation has ended. */
-export type MakeKv = (runtime: Runtime<ReadParts>, held: HeldClaim, view: StoreView, check: () => void) => InvocationKv;
+/** Throws once the invocation has ended, and for a change that the running code may not make. */
+type Check = (change?: string) => void;
+
+const CHANGES_KV = 'changes kv';
+
+/** Makes the key-value space of one invocation. */
+export type MakeKv = (runtime: Runtime<ReadParts>, held: HeldClaim, view: StoreView, check: Check) => InvocationKv;
 
 export const makeBufferedKv: MakeKv = (runtime, held, view, check) => new BufferedKv(runtime, held, view, check);
 
@@ -130,6 +135,15 @@ export function compareUtf8(a: string, b: string): number {
 }
 
 const LONE_SURROGATE = /\p{Surrogate}/u;
+
+/** No code of the actor has chosen the errors of a read. */
+async function refusing<T>(read: () => Promise<T>): Promise<T> {
+  try {
+    return await read();
+  } catch (error) {
+    throw asRefusal(error);
+  }
+}
 
 function checkText(key: unknown, what: string): asserts key is string {
   if (typeof key !== 'string') throw new KelpieError('invalid-argument', `${what} must be a string, is ${typeof key}`);
@@ -153,7 +167,7 @@ class BufferedKv implements InvocationKv {
   readonly #held: HeldClaim;
   readonly #view: StoreView;
   /** Throws once the invocation has ended. Nobody gets the result of a later read, so it emits no event. */
-  readonly #check: () => void;
+  readonly #check: Check;
   readonly #entries = new Map<string, Sealed | null>();
   readonly #texts = new Map<string, string>();
   #cleared = false;
@@ -161,23 +175,23 @@ class BufferedKv implements InvocationKv {
   #changes = 0;
   #bytes = 0;
 
-  constructor(runtime: Runtime, held: HeldClaim, view: StoreView, check: () => void) {
+  constructor(runtime: Runtime, held: HeldClaim, view: StoreView, check: Check) {
     this.#runtime = runtime;
     this.#held = held;
     this.#view = view;
     this.#check = check;
   }
 
-  async get(key: string): Promise<Json | undefined> {
-    this.#check();
-    checkKey(key);
-    return this.#value(key);
+  get(key: string): Promise<Json | undefined> {
+    return refusing(() => {
+      this.#check();
+      checkKey(key);
+      return this.#value(key);
+    });
   }
 
   async has(key: string): Promise<boolean> {
-    this.#check();
-    checkKey(key);
-    return (await this.#value(key)) !== undefined;
+    return (await this.get(key)) !== undefined;
   }
 
   set(key: string, value: Json): Promise<void> {
@@ -196,13 +210,13 @@ class BufferedKv implements InvocationKv {
   #change(key: string, write: () => void): Promise<void> {
     let isLate = true;
     try {
-      this.#check();
+      this.#check(CHANGES_KV);
       isLate = false;
       checkKey(key);
       write();
       return Promise.resolve();
     } catch (error) {
-      const rejected = Promise.reject(givenToCode(KelpieError.from(error), this.#held.actor.key));
+      const rejected = Promise.reject(givenToCode(asRefusal(KelpieError.from(error)), this.#held.actor.key));
       if (isLate) return rejected;
       this.#view.failure ??= error;
       rejected.catch(() => undefined);
@@ -211,7 +225,7 @@ class BufferedKv implements InvocationKv {
   }
 
   async clear(): Promise<void> {
-    this.#check();
+    this.#check(CHANGES_KV);
     this.#entries.clear();
     this.#texts.clear();
     this.#cleared = true;
@@ -220,21 +234,25 @@ class BufferedKv implements InvocationKv {
     this.#emit({ type: 'kv.clear', actor: this.#held.actor.key, token: this.#held.token });
   }
 
-  async list(prefix: string, options: ListOptions = {}): Promise<readonly string[]> {
-    checkText(prefix, 'a prefix');
-    checkTextBytes(prefix, KV_KEY_BYTES_MAX, 'a prefix');
-    const found = await this.#merge(prefix, undefined, options, false);
-    return found.map(({ key }) => key);
+  list(prefix: string, options: ListOptions = {}): Promise<readonly string[]> {
+    return refusing(async () => {
+      checkText(prefix, 'a prefix');
+      checkTextBytes(prefix, KV_KEY_BYTES_MAX, 'a prefix');
+      const found = await this.#merge(prefix, undefined, options, false);
+      return found.map(({ key }) => key);
+    });
   }
 
-  async range(begin: string, end: string, options: ListOptions = {}): Promise<readonly KvEntry[]> {
-    checkText(begin, 'the begin of a range');
-    checkText(end, 'the end of a range');
-    checkTextBytes(begin, KV_KEY_BYTES_MAX, 'the begin of a range');
-    checkTextBytes(end, KV_KEY_BYTES_MAX, 'the end of a range');
-    if (compareUtf8(begin, end) > 0) throw new KelpieError('invalid-argument', 'the begin of a range must not come after its end');
-    const found = await this.#merge(begin, end, options, true);
-    return found.map(({ key, value = null }) => ({ key, value }));
+  range(begin: string, end: string, options: ListOptions = {}): Promise<readonly KvEntry[]> {
+    return refusing(async () => {
+      checkText(begin, 'the begin of a range');
+      checkText(end, 'the end of a range');
+      checkTextBytes(begin, KV_KEY_BYTES_MAX, 'the begin of a range');
+      checkTextBytes(end, KV_KEY_BYTES_MAX, 'the end of a range');
+      if (compareUtf8(begin, end) > 0) throw new KelpieError('invalid-argument', 'the begin of a range must not come after its end');
+      const found = await this.#merge(begin, end, options, true);
+      return found.map(({ key, value = null }) => ({ key, value }));
+    });
   }
 
   writes(): WriteSet {

@@ -1,12 +1,17 @@
 /**
- * The one place that knows what earlier releases have stored or send. A node opens the data of every release, and runs beside nodes of 0.10.0.
+ * The one place that knows what earlier releases have stored or send. A node opens the data of every release, and runs beside nodes of 0.11.0.
  *
  * These fields were added without a conversion, since the code has a meaning for their absence:
  * - 0.7.0: `NodeRecord.home`, and `witnesses` of the cluster's clock.
  * - 0.8.0: the digest of a nested call's outcome, and its copy under the due time of a reminder.
  * - 0.9.0: `JournalEntry.after`.
  * - 0.11.0: `JournalHeader.state`, and the receipts and the argument in a journal.
+ * - 0.12.0: `JournalHeader.rejection`; `shown`, `key`, `seen`, `timers` and `isExtra` of entries; the counts of random values;
+ *   the arguments of a stall; `Digest.isRead`.
  * - Others: `Head.epochBegan`, `EpochClock.began`, `Work.turn`, the last two members of `NamedTrial`, and the stamps of terms.
+ *
+ * Nodes of 0.11.0 free an actor whose operation has stalled, and one whose reminder has thrown after an effect. Such a journal is `stalled` or `ended`,
+ * and continues at an operator's retry or at the next attempt. `repeats/cancelled-due-times.ts` and `isDetached` exist only for these.
  */
 import type { Bytes, Transaction } from '../../core/ports.js';
 import { expiryKeys, type KeySpan, registryKeys } from './keys.js';
@@ -18,11 +23,6 @@ export const isOfUsedHome = (record: { readonly home?: string }, home: { readonl
 /** A node of 0.10.0 hands out a step that has a nonce with `repeatable: false`, and the real value beside it. */
 export const isRepeatable = (todo: { readonly repeatable: boolean; readonly repeatableWithNonce?: boolean }): boolean =>
   todo.repeatableWithNonce ?? todo.repeatable;
-
-const ORDINARY_SOURCES: ReadonlySet<string> = new Set(['Date.now', 'Math.random', 'randomUUID']);
-
-/** Nodes of 0.10.0 record only the inputs from `ctx`. They know no seed, and so store and expect each value, in its order. */
-export const isStoredByValue = (source: string): boolean => !ORDINARY_SOURCES.has(source);
 
 interface Entry {
   readonly mayHaveEffect: boolean;

@@ -57,6 +57,8 @@ export interface KelpieErrorData {
   readonly unsure?: true;
   /** No living node serves the namespace of the actor. A retry helps only after such a node was started, so nobody repeats the call unasked. */
   readonly unserved?: true;
+  /** A listed operation holds the called actor. That may last, so nobody repeats the call unasked. */
+  readonly blocked?: true;
   /** The code of the responding node is older than the state of the called actor, so the next attempt should place it elsewhere. */
   readonly outdated?: true;
   /** A journal gives this error, or its cause, to every repeat of the request. */
@@ -68,6 +70,7 @@ const STORED = new WeakSet<object>();
 export interface KelpieErrorOptions {
   readonly cause?: unknown;
   readonly unserved?: boolean | undefined;
+  readonly blocked?: boolean | undefined;
   readonly chain?: readonly string[] | undefined;
   readonly unsure?: boolean | undefined;
 }
@@ -84,6 +87,8 @@ export class KelpieError extends Error {
   readonly unsure: boolean;
   /** No living node serves the namespace of the actor. */
   readonly unserved: boolean;
+  /** The call needs an actor that serves only reads, because its unfinished operation is listed for an operator. */
+  readonly blocked: boolean;
 
   constructor(
     readonly code: KelpieErrorCode,
@@ -98,6 +103,7 @@ export class KelpieError extends Error {
     this.chain = options.chain;
     this.unsure = options.unsure === true || code === 'commit-unknown';
     this.unserved = options.unserved === true;
+    this.blocked = options.blocked === true;
   }
 
   /** Whether the same request, with the same request id, may succeed later. */
@@ -112,20 +118,22 @@ export class KelpieError extends Error {
       ...(this.chain === undefined ? {} : { chain: this.chain }),
       ...(this.unsure ? { unsure: true } : {}),
       ...(this.unserved ? { unserved: true } : {}),
+      ...(this.blocked ? { blocked: true } : {}),
       ...(this.retriable && (STORED.has(this) || STORED.has(this.cause as object)) ? { stored: true } : {}),
     };
   }
 
   static fromData(data: KelpieErrorData): KelpieError {
-    const error = new KelpieError(data.code, data.message, { chain: data.chain, unsure: data.unsure, unserved: data.unserved });
+    const { chain, unsure, unserved, blocked } = data;
+    const error = new KelpieError(data.code, data.message, { chain, unsure, unserved, blocked });
     if (data.stored) STORED.add(error);
     return error;
   }
 
   /** The same error, marked as one after which the call may have taken effect. */
   asUnsure(): KelpieError {
-    const { cause, chain, unserved } = this;
-    return this.unsure ? this : new KelpieError(this.code, this.message, { cause, chain, unserved, unsure: true });
+    const { cause, chain, unserved, blocked } = this;
+    return this.unsure ? this : new KelpieError(this.code, this.message, { cause, chain, unserved, blocked, unsure: true });
   }
 
   /** Converts anything thrown. Errors and codes from outside of Kelpie become `actor-error`, because only actor code may throw them. */
@@ -136,6 +144,16 @@ export class KelpieError extends Error {
     return isKelpieErrorCode(code) ? error : new KelpieError('actor-error', `${code}: ${error.message}`, { cause: error });
   }
 }
+
+const REFUSALS = new WeakSet<object>();
+
+/** Marks an error with which the runtime refuses what the code of an actor does, and returns it. Code that lets it through has decided nothing. */
+export function asRefusal<Thrown>(error: Thrown): Thrown {
+  if (error instanceof KelpieError) REFUSALS.add(error);
+  return error;
+}
+
+export const isRefusal = (error: KelpieError): boolean => REFUSALS.has(error);
 
 /** The mark is lost in `fromData`, because it does not hold for an actor that passes the error on. */
 export class OutdatedCodeError extends KelpieError {

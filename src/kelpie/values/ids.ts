@@ -1,6 +1,6 @@
 /** Branded names. They are checked where they enter the runtime, which relies on them from there on. */
 import type { NodeId } from '../../core/ports.js';
-import { KelpieError } from './errors.js';
+import { asRefusal, KelpieError, type KelpieErrorCode } from './errors.js';
 import {
   ACTOR_ID_BYTES_MAX,
   NAMESPACE_BYTES_MAX,
@@ -32,12 +32,14 @@ export interface ActorRef {
 const NAME = /^[A-Za-z0-9_.-]+$/;
 const REQUEST = /^[A-Za-z0-9_.:/-]+$/;
 
+const refusal = (code: KelpieErrorCode, message: string): KelpieError => asRefusal(new KelpieError(code, message));
+
 /** All allowed characters are ASCII, so the length of the text is its length in bytes. */
 function check(what: string, text: unknown, pattern: RegExp, characters: string, bytesMax: number): void {
-  if (typeof text !== 'string') throw new KelpieError('invalid-argument', `${what} must be a string, not ${typeof text}`);
-  if (text.length > bytesMax) throw new KelpieError('too-large', `${what} must have at most ${bytesMax} bytes, has ${text.length}`);
+  if (typeof text !== 'string') throw refusal('invalid-argument', `${what} must be a string, not ${typeof text}`);
+  if (text.length > bytesMax) throw refusal('too-large', `${what} must have at most ${bytesMax} bytes, has ${text.length}`);
   if (!pattern.test(text)) {
-    throw new KelpieError('invalid-argument', `${what} must be one or more of ${characters}, is ${JSON.stringify(text.slice(0, 80))}`);
+    throw refusal('invalid-argument', `${what} must be one or more of ${characters}, is ${JSON.stringify(text.slice(0, 80))}`);
   }
 }
 
