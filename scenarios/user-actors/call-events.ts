@@ -28,7 +28,10 @@ export type CodeEvent =
       readonly argument: TraceValue;
       readonly answer: TraceValue;
     }
-  | { readonly type: 'code.error'; readonly actor: string; readonly operation: string; readonly error: string };
+  | { readonly type: 'code.error'; readonly actor: string; readonly operation: string; readonly error: string }
+  /** The simulation makes the operation run again, to compare the two runs, or after it has lost the result of a record. */
+  | { readonly type: 'code.rehearsal'; readonly actor: string; readonly operation: string }
+  | { readonly type: 'code.lost'; readonly actor: string; readonly record: string };
 
 /** A value as it arrives at a caller; null for one that does not, which the runtime refuses. */
 export function asJson(value: unknown): TraceValue {
@@ -55,5 +58,7 @@ export const CODE_SENTENCES: Sentences<CodeEvent> = {
   'code.call': ({ by, ...call }) => `${by} calls ${callText(call)}`,
   'code.result': ({ by, actor, result }) => `${by} gets the response of ${actor}: ${answerText(result)}`,
   'code.answer': ({ answer, ...call }) => `responds to ${callText(call)}: ${answerText(answer)}`,
+  'code.rehearsal': ({ actor, operation }) => `runs ${operation} of ${actor} again, as after a crash before its commit`,
+  'code.lost': ({ actor, record }) => `loses the result of the record ${record} of ${actor}, as in a crash, and runs the operation again`,
   'code.error': ({ actor, operation, error }) => `${operation} of ${actor} throws ${error}`,
 };

@@ -27,5 +27,5 @@ test.each([
   const { run } = await runHere(draw(0, scenario, { faults }), { scenario, faults });
   expect(run.verdict).toBe(verdict);
   const [found] = verdict === 'pass' ? run.caveats.filter(({ id }) => id === 'call-mismatch/order/order/omitted') : run.violations;
-  expect(found.text ?? found.seen).toContain('ends without its earlier call of refund');
+  expect(found.text ?? found.seen).toContain('ends without its earlier record refund');
 });

@@ -1,37 +1,20 @@
 /** What a real node logs about an operation that runs again with other calls is a failure in a simulation, unless that is turned off. */
-import type { ProgramEvent, Tracer } from '../../src/core/ports.js';
 import type { Stage } from '../../src/core/scenario.js';
-import type { KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
-import { MISMATCH_REMEDY, mismatchText } from '../../src/kelpie/events/repeat-events.js';
+import { type CallMismatch, mismatchText, remedyOf } from '../../src/kelpie/events/repeat-events.js';
 import { parseActorKey } from '../../src/kelpie/values/ids.js';
+import type { CodeLines } from './code-lines.js';
+import type { FailAt } from './unseen-errors.js';
 
-const CHECK = 'repeats-make-the-same-calls';
-const SKIP_REMEDY = 'let no other operation change the state on which a failed reminder depends';
-
-/** @param counting the actors that run a reminder which has read how often it has failed. Returning without a call is how one gives up. */
-export const judgingMismatches = (
-  tracer: Tracer,
-  stage: Pick<Stage<unknown>, 'option' | 'caveat'>,
-  counting: ReadonlySet<string>,
-): Tracer => ({
-  count: (...given) => tracer.count(...given),
-  emit(event: ProgramEvent, error) {
-    tracer.emit(event, error);
-    const body = event as KelpieEvent;
-    if (body.type !== 'call.mismatch') return;
-    const advice = body.how === 'skipped' ? SKIP_REMEDY : MISMATCH_REMEDY;
-    const hasGivenUp = body.how === 'skipped' && counting.has(body.actor);
-    if (!hasGivenUp && stage.option('failsOnCallMismatch') !== false) {
-      const seen = `${mismatchText(body)}; ${advice}. If the difference is harmless, set failsOnCallMismatch: false`;
-      const failure = { type: 'check.failed', check: CHECK, expected: 'an operation that runs again makes the same calls', seen } as const;
-      return tracer.emit(failure);
-    }
-    // Without ids, so that a storm lists it once.
-    const actor = parseActorKey(body.actor).namespace;
-    const target = parseActorKey(body.target).namespace;
-    stage.caveat({
-      id: `call-mismatch/${actor}/${target}/${body.how}`,
-      text: `${mismatchText({ ...body, actor, target })}. ${hasGivenUp ? 'Its reminder has given up; undo that call if it must not stay' : `Unless that is harmless, ${advice}`}.`,
-    });
-  },
-});
+export function judgeMismatch(body: CallMismatch, stage: Pick<Stage<unknown>, 'option' | 'caveat'>, lines: CodeLines, fail: FailAt): void {
+  const remedy = remedyOf(body.how);
+  if (stage.option('failsOnCallMismatch') !== false) {
+    const seen = `${mismatchText(body)}; ${remedy}. If an operator may drop such an operation, set failsOnCallMismatch: false`;
+    const line = lines.callOf(body.actor, body.target, body.operation);
+    return fail('repeats-make-the-same-calls', 'an operation that runs again makes the same calls', seen, line);
+  }
+  // Without ids, so that a storm lists it once.
+  const actor = parseActorKey(body.actor).namespace;
+  const target = parseActorKey(body.target).namespace;
+  const text = mismatchText(body).replaceAll(body.actor, actor).replaceAll(body.target, target);
+  stage.caveat({ id: `call-mismatch/${actor}/${target}/${body.how}`, text: `${text}. Unless an operator may drop it, ${remedy}.` });
+}

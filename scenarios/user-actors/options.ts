@@ -71,7 +71,7 @@ export interface ActorSimulationOptions<Notes = undefined> extends RetiredOption
   readonly faults?: Profile | readonly FaultName[];
   /** In most seeds, each read of a clock takes a few microseconds, so two reads in one callback differ, as on a real machine. False turns that off. */
   readonly timeInCallbacks?: boolean;
-  /** An operation that runs again and makes other calls to actors than before fails the run. If false, that is a caveat. */
+  /** An operation that runs again and makes other effects or computes something else fails the run. If false, other effects are a caveat, and their operation is dropped. */
   readonly failsOnCallMismatch?: boolean;
   /** Stored results expire in the time that a long `sleep` skips, so a request id is forgotten after an hour, as on a real cluster. False turns that off. */
   readonly expiresResults?: boolean;

@@ -26,7 +26,7 @@ import { KelpieError } from '../../src/kelpie/values/errors.js';
 import type { ActorRef } from '../../src/kelpie/values/ids.js';
 import { OUTCOME_KEPT_MICROS } from '../../src/kelpie/settings/limits.js';
 import { correctParts, type KelpieParts } from '../../src/kelpie/parts.js';
-import type { Micros, Platform, Random, TraceValue } from '../../src/core/ports.js';
+import type { Micros, Platform, Random, Tracer, TraceValue } from '../../src/core/ports.js';
 import { statedChecks } from '../../src/simulation-api/checks.js';
 import { hostStarter } from '../../src/simulation-api/host-starter.js';
 import { idOf } from '../../src/simulation-api/id.js';
@@ -35,11 +35,16 @@ import { micros } from '../../src/simulation-api/sim.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { type CallArguments, callText, CODE_SENTENCES } from './call-events.js';
 import type { ActorSimulationOptions, ClientOperation } from './options.js';
-import { judgingMismatches } from './call-mismatches.js';
+import { judgeMismatch } from './call-mismatches.js';
+import { codeLinesOf } from './code-lines.js';
+import { rehearsals, withForcedRuns } from './rehearsals.js';
+import { checkOperationsEnd, judgeStall } from './stalled-operations.js';
+import { stallOperator } from '../shared/operators/stall-operator.js';
+import type { KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
 import { recordedClient, type SharedRequest } from './recorded-client.js';
 import { UnfiredReminders } from './unfired-reminders.js';
 import { Days } from '../shared/days/days.js';
-import { failingOnMistakes, unseenErrors, watchedDelivery } from './unseen-errors.js';
+import { failingAt, failingOnMistakes, unseenErrors, watchedDelivery } from './unseen-errors.js';
 import { type ActorWatch, checkServed, watchedActors } from './watched-actors.js';
 import { type ActorOperation, drawActorWorkload, MIGRATE, type Sizes, smallActorWorkload } from './workload.js';
 import { checkShape, checkTestOptions, type OptionNames, switchesIn } from '../../src/core/options.js';
@@ -177,14 +182,22 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
       const served = stage.isPrevious === true ? previousActors : actors.map((type) => migrationsIn(stage.hosts).watched(type));
       const { kelpie } = stage.parts;
       const report = unseenErrors((caveat) => stage.caveat(caveat));
-      const judge = failingOnMistakes(platform.tracer, this.environment);
-      const watch: ActorWatch = { tracer: platform.tracer, report, judge, counting: new Set() };
+      const fail = failingAt(platform.tracer, this.environment);
+      const lines = codeLinesOf(stage.hosts);
+      const watch: ActorWatch = { tracer: platform.tracer, report, judge: failingOnMistakes(fail, this.environment), lines };
+      const tracer = observed(withForcedRuns(platform.tracer), (event, error = '') => {
+        if (event.type === 'call.mismatch') judgeMismatch(event, stage, lines, fail);
+        if (event.type === 'operation.stall') judgeStall(event, error, lines, fail, this.environment);
+      });
+      const compares = stage.option('failsOnCallMismatch') !== false;
+      const rehearsal = rehearsals({ platform, lines, fail, compares, isOn: () => !measuring.get(stage.hosts) });
+      const operators = compares ? [] : [stallOperator(({ error }) => (error.code === 'idempotency-mismatch' ? 'drop' : undefined))];
       await serveKelpie(
-        { ...platform, tracer: judgingMismatches(platform.tracer, stage, watch.counting) },
-        { ...stage, parts: { ...kelpie, callForReminder: watchedDelivery(kelpie.callForReminder, report) } },
+        { ...platform, tracer },
+        { ...stage, parts: { ...kelpie, rehearsal, callForReminder: watchedDelivery(kelpie.callForReminder, report) } },
         {
           actors: watchedActors(served, [...actors, ...previousActors], watch),
-          services: clusterServices(serverIds(stage.workload)),
+          services: [...clusterServices(serverIds(stage.workload)), ...operators],
           inputScope: replaceOrdinaryInputs(),
         },
       );
@@ -209,6 +222,7 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
       const client = new Client(platform, stage, run, this.environment, VERIFY_SERIES);
       if (hasProbe) await run.probe.measureAgain(platform, () => client.round());
       if (check !== undefined) await client.certainly('check', check);
+      await checkOperationsEnd(platform, codeLinesOf(stage.hosts), failingAt(platform.tracer, this.environment));
       await auditDatabase(platform);
       for (const caveat of run.unfired.caveats()) stage.caveat(caveat);
       for (const caveat of migrationsIn(stage.hosts).caveats(run.program, stage.rollout !== undefined)) stage.caveat(caveat);
@@ -217,6 +231,17 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
   };
   return scenario;
 }
+
+/** Whether the speed of the cluster is being measured, by the hosts of a run. */
+const measuring = new Attached<object, boolean>();
+
+const observed = (tracer: Tracer, observe: (event: KelpieEvent, error?: string) => void): Tracer => ({
+  count: (...given) => tracer.count(...given),
+  emit(event, error) {
+    tracer.emit(event, error);
+    observe(event as KelpieEvent, error);
+  },
+});
 
 async function beginRun(stage: Stage<ActorSimulationParts>): Promise<SharedRun> {
   const { parts, calendar } = stage;
@@ -288,7 +313,9 @@ class Client {
     const nodes = serverIds(workload);
     // Actors that shared a node before the faults may be apart after them, which is no flaw.
     hosts.changeLinks(nodes, nodes, { latencyMicros: 0 });
+    measuring.set(hosts, true);
     await Promise.all(numbered('c', workload.clients).map(performAll));
+    measuring.set(hosts, false);
     hosts.changeLinks(nodes, nodes, { latencyMicros: undefined });
     return tally.figures();
   }

@@ -37,18 +37,15 @@ test('a reminder that writes a field which its schema lacks fails the run', asyn
 });
 
 test.each([
-  ['has read its failures', (reminder) => reminder.failures >= 2, 'pass'],
-  ['has not', ({ name }, attempts) => attempts.push(name) > 2, 'violation'],
-])('a reminder that gives up after a call and %s', async (_name, givesUp, verdict) => {
-  const attempts = [];
+  ['after', 'pass'],
+  ['without', 'violation'],
+])('a reminder that gives up %s its call has the verdict %s', async (when, verdict) => {
   const run = await runWith((Counter) => ({
-    async onReminder(ctx, reminder) {
-      if (givesUp(reminder, attempts)) return;
+    async onReminder(ctx, { failures }) {
+      if (failures >= 2 && when === 'without') return;
       await ctx.actor(Counter, 'c').add();
-      throw new Error('the provider is busy');
+      if (failures < 2) throw new Error('the provider is busy');
     },
   }));
   expect(run.verdict).toBe(verdict);
-  if (verdict === 'pass')
-    expect(run.caveats).toContainEqual({ id: 'call-mismatch/order/counter/skipped', text: expect.stringContaining('given up') });
 });

@@ -7,6 +7,7 @@ import type { Environment } from '../../src/core/environment.js';
 import { isProgrammingError } from '../../src/core/programming-errors.js';
 import { keepEvidence, placeEvidence } from '../../src/simulation-api/checks.js';
 import { isAssertion } from '../../src/simulation-api/error-rule.js';
+import { keepBeside } from '../../src/simulation-api/simulation-events.js';
 import type { Caveat } from '../../src/core/run.js';
 import { UnknownFieldError } from '../../src/kelpie/actor/state-schema.js';
 import { isRetriable, type KelpieErrorData } from '../../src/kelpie/values/errors.js';
@@ -41,23 +42,35 @@ export const unseenErrors =
     });
   };
 
+/** Fails the run, at the first of these errors whose stack has a line of the user. */
+export type FailAt = (check: string, expected: string, seen: string, ...at: readonly (Error | undefined)[]) => void;
+
+export const failingAt =
+  (tracer: Tracer, environment: Environment | undefined): FailAt =>
+  (check, expected, seen, ...at) => {
+    const failure = { type: 'check.failed', check, expected, seen } as const;
+    const all = at.flatMap((error) => (error === undefined ? [] : { error, evidence: placeEvidence(environment, error) }));
+    const found = all.find(({ evidence }) => evidence.place !== undefined) ?? all[0];
+    if (found !== undefined) {
+      keepEvidence(failure, found.evidence);
+      keepBeside(failure, { stack: found.error.stack ?? '' });
+    }
+    tracer.emit(failure);
+  };
+
+/** No further attempt repairs a mistake in the code. */
+export const isMistake = (error: unknown, environment: Environment | undefined): boolean =>
+  isAssertion(error) || error instanceof UnknownFieldError || isProgrammingError(error, environment?.placeOf);
+
 export type JudgeThrown = (actor: ActorRef, hook: string, error: unknown) => void;
 
-/** No further attempt repairs a mistake in the code. The errors of operations and of `onActivate` reach a client. */
+/** The errors of operations and of `onActivate` reach a client. */
 export const failingOnMistakes =
-  (tracer: Tracer, environment: Environment | undefined): JudgeThrown =>
+  (fail: FailAt, environment: Environment | undefined): JudgeThrown =>
   ({ namespace }, hook, error) => {
-    if (!Object.hasOwn(EFFECTS, hook)) return;
-    if (!(isAssertion(error) || error instanceof UnknownFieldError || isProgrammingError(error, environment?.placeOf))) return;
+    if (!Object.hasOwn(EFFECTS, hook) || !isMistake(error, environment)) return;
     const seen = `${hook} of ${namespace} threw ${String(error)}`;
-    const failure = {
-      type: 'check.failed',
-      check: 'hooks-have-no-mistakes',
-      expected: 'a hook has no programming error, and its assertions hold',
-      seen,
-    } as const;
-    keepEvidence(failure, placeEvidence(environment, error as Error));
-    tracer.emit(failure);
+    fail('hooks-have-no-mistakes', 'a hook has no programming error, and its assertions hold', seen, error as Error);
   };
 
 /** The response to a delivery also has the errors from outside of `onReminder`, such as a state that cannot be stored. */
