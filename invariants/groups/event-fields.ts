@@ -46,6 +46,7 @@ export const REQUIRED: { readonly [Type in EventType]?: readonly (keyof Full<Typ
   'call.start': ['actor', 'request', 'target'],
   'call.end': ['actor', 'outcome'],
   'record.start': ['actor'],
+  'operation.dropping': ['actor', 'request'],
   'operation.interrupt': ['actor', 'request'],
   'operation.stall': ['actor', 'request'],
   'kv.read': ['actor', 'token', 'key', 'value'],

@@ -302,9 +302,9 @@ export const operations = groupOf({
     'commit.start',
     'invoke.end',
     'invoke.start',
+    'operation.dropping',
     'operation.interrupt',
     'operation.stall',
     'reminder.clock',
-    'reminder.fail',
   ],
 });

@@ -105,12 +105,14 @@ class StepsArePromptChecker implements Checker {
       case 'operation.resume':
         this.#pausing.delete(on(body.actor));
         return begin('the start of the next call', on(body.actor));
+      case 'operation.drop':
+        this.#pausing.delete(on(body.actor));
+        return undefined;
       case 'operation.finish':
         // Its caller may be gone, and then gets no response until it repeats the request.
         this.#begun.delete(`the response of ${on(`${body.actor} to ${body.request}`)}`);
         return begin('the start of the next call', on(body.actor));
       case 'activate.done':
-      case 'operation.stall':
       case 'request.duplicate':
       case 'invoke.code-end':
       case 'invoke.overrun':
@@ -216,7 +218,7 @@ export const stepsArePrompt: Invariant<AnyBody> = {
     'invoke.start',
     'invoke.end',
     'invoke.code-end',
-    ...(['operation.interrupt', 'operation.resume', 'operation.finish', 'operation.stall'] as const),
+    ...(['operation.interrupt', 'operation.resume', 'operation.finish', 'operation.drop'] as const),
     'invoke.overrun',
     'commit.start',
     'commit.done',

@@ -1,6 +1,7 @@
 /**
  * An operation has begun once one of its calls has committed a change, or one of its records has started. This follows from the events of the
- * called actors, and not from the journal. Its code may then throw, which may be its end. But no crash or deadline is one.
+ * called actors, and not from the journal. Its code may then throw, which may be its end, and an operator may drop it. But no crash, deadline
+ * or stall is one.
  */
 import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 import type { Micros } from '../../src/core/ports.js';
@@ -20,8 +21,9 @@ interface Operation {
   readonly request: string;
   /** Its first effect. */
   effect?: TraceEvent;
-  /** `failed`: the runtime has failed its run under `token`, and may have stored it as stalled just before its node died. */
-  state: 'running' | 'failed' | 'may-have-ended';
+  state: 'running' | 'may-have-ended';
+  /** A node has begun to store its drop, which may be applied at any later time. */
+  mayBeDropped?: true;
   token: number;
   /** When it last ran or was interrupted. */
   activeMicros: Micros;
@@ -68,14 +70,14 @@ class FinishChecker implements Checker {
         // The commit of an earlier activation may end during a run of this one.
         if (running?.token !== body.token) return undefined;
         this.#running.delete(localKey(event, body.actor));
-        if (running.state !== 'running' || body.outcome === 'ended') return undefined;
-        running.state = body.outcome === 'ok' || body.isThrown === true ? 'may-have-ended' : 'failed';
+        if (body.outcome === 'ok' || body.isThrown === true) running.state = 'may-have-ended';
         return undefined;
       case 'operation.interrupt':
         return this.#set(body, { state: body.mayHaveEnded ? 'may-have-ended' : 'running', activeMicros: event.at });
       case 'operation.stall':
-      case 'reminder.fail':
-        return this.#set(body, { state: 'may-have-ended' });
+        return this.#set(body, { state: 'running' });
+      case 'operation.dropping':
+        return this.#set(body, { mayBeDropped: true });
       case 'call.end':
         if (running !== undefined && body.outcome === 'transaction-conflict') running.isInCycle = true;
         return undefined;
@@ -89,8 +91,8 @@ class FinishChecker implements Checker {
 
   finish(): ViolationDetails | undefined {
     const all = [...this.#operations.values()].flatMap((ofActor) => [...ofActor.values()]);
-    for (const { actor, request, effect, state, activeMicros } of all) {
-      if (effect === undefined || !this.#wakes) continue;
+    for (const { actor, request, effect, state, activeMicros, mayBeDropped } of all) {
+      if (effect === undefined || mayBeDropped || !this.#wakes) continue;
       this.comparisons++;
       const waitedMicros = this.#time.until(this.#now, activeMicros);
       if (state !== 'running' || waitedMicros <= LATE_MICROS_MAX) continue;
@@ -106,7 +108,7 @@ class FinishChecker implements Checker {
     // A repeat of a request that has ended begins again with its next effect.
     const operation: Operation =
       earlier?.state === 'running' ? earlier : { actor, request, state: 'running', token, activeMicros: 0, isInCycle: false };
-    operation.isInCycle ||= [...ofActor.values()].some((other) => other.isInCycle && other.state === 'running');
+    operation.isInCycle ||= [...ofActor.values()].some((other) => other.isInCycle && other.state === 'running' && !other.mayBeDropped);
     ofActor.set(request, Object.assign(operation, { token, activeMicros: event.at }));
     this.#running.set(localKey(event, actor), operation);
     return undefined;
@@ -119,9 +121,9 @@ class FinishChecker implements Checker {
     const ofActor = this.#operations.get(actor) ?? new Map<string, Operation>();
     for (const other of ofActor.values()) {
       if (other.state === 'may-have-ended' && other !== running) ofActor.delete(other.request);
-      if (other.effect === undefined || other.token > token || other.isInCycle) continue;
+      if (other.effect === undefined || other.token > token || other.isInCycle || other.mayBeDropped) continue;
       this.comparisons++;
-      if (other.state !== 'running' && (other.state !== 'failed' || other.token !== token)) continue;
+      if (other.state !== 'running') continue;
       const expected = `${actor} finishes ${other.request}, which has had an effect, before anything else`;
       return violationAt(event, expected, `it commits ${request}`, undefined, [other.effect.index]);
     }
@@ -136,7 +138,7 @@ class FinishChecker implements Checker {
 
 export const begunOperationsFinish: Invariant<EventBody> = {
   id: 'begun-operations-finish',
-  statement: 'An operation that has had an effect outside its actor runs to its end or stalls, before another one changes that actor.',
+  statement: 'An operation that has had an effect outside its actor runs to its end or is dropped, before another one changes that actor.',
   kind: 'always',
   spec: 'KelpieOperations!FinishedFirst',
   eventTypes: [
@@ -150,7 +152,7 @@ export const begunOperationsFinish: Invariant<EventBody> = {
     'commit.conflict',
     'operation.interrupt',
     'operation.stall',
-    'reminder.fail',
+    'operation.dropping',
     'reminder.clock',
   ],
   start: () => new FinishChecker(),

@@ -16,6 +16,7 @@ import { ReminderTimes } from './reminder-times.js';
 import { Repeats } from './repeats.js';
 import { Requests } from './requests.js';
 import { Run } from './run.js';
+import { Unfinished } from './unfinished.js';
 import { codeIn, SKIPPED, STARTED, thrown } from './values.js';
 import { Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
 
@@ -59,6 +60,7 @@ const USES_CONTEXT = /^(?:kv\.|reminders\.|call$|flood$|state\.(?:read|delete|as
 class ModelChecker implements Checker {
   comparisons = 0;
   readonly #requests: Requests;
+  readonly #unfinished: Unfinished;
   readonly #repeats = new Repeats();
   readonly #truth = new Truth();
   readonly #reminderTimes: ReminderTimes;
@@ -79,6 +81,7 @@ class ModelChecker implements Checker {
 
   constructor(knobs: Knobs, messageMicros: Micros | undefined) {
     this.#requests = new Requests(knobs['callDepth'] ?? KNOB_MAXIMA.callDepth, (micros) => this.#hadDamageSince(micros));
+    this.#unfinished = new Unfinished(this.#requests);
     this.#reminderTimes = new ReminderTimes(knobs, messageMicros);
   }
 
@@ -105,7 +108,9 @@ class ModelChecker implements Checker {
   /** The run that reports a step or a record. */
   #running(name: string): Run | undefined {
     const run = this.#runs.get(name);
-    if (run !== undefined) run.mayMeetDamage ||= this.#hadDamageSince(run.beganMicros);
+    if (run === undefined) return undefined;
+    run.mayMeetDamage ||= this.#hadDamageSince(run.beganMicros);
+    run.mayMeetStall = this.#unfinished.hasStalledReminder(run.begin.actor);
     return run;
   }
 
@@ -159,11 +164,13 @@ class ModelChecker implements Checker {
     switch (body.type) {
       case 'activate.load':
         return this.#load(event, actor, body.token, body.stateVersion);
-      case 'call.mismatch': {
-        const attempt = this.#activations.get(localKey(event, actor))?.run?.attempt;
-        if (attempt !== undefined && body.how === 'skipped') attempt.mustReportSkip = false;
-        return undefined;
-      }
+      case 'operation.interrupt':
+      case 'operation.finish':
+      case 'operation.stall':
+      case 'operation.retry':
+      case 'operation.dropping':
+      case 'operation.drop':
+        return this.#unfinished.observe(event, body);
       case 'activate.cycle':
         this.#requests.allowForAll(body.target, 'reentrant');
         return undefined;
@@ -174,11 +181,6 @@ class ModelChecker implements Checker {
         if (serving !== undefined) serving.failedWith = 'actor-error';
         return undefined;
       }
-      case 'operation.stall':
-        // Without a run, it has lost too many nodes.
-        if (body.code === 'actor-error' && this.#activations.get(localKey(event, actor))?.failedRequest !== body.request)
-          this.#requests.allowForAll(actor, body.code);
-        return undefined;
       case 'activate.fail':
         return this.#activationFailed(event, actor, body.code);
       case 'commit.done':
@@ -195,7 +197,7 @@ class ModelChecker implements Checker {
         const commit = this.#commits.get(`${actor} ${body.commit}`);
         if (commit === undefined) return undefined;
         if (body.why === 'retry') commit.after = postponed(commit, body.name);
-        else if (commit.run === undefined) commit.after = detached(commit, body.name);
+        else if (commit.run === undefined) commit.after = dropped(commit, body.name);
         return undefined;
       }
       default:
@@ -306,10 +308,17 @@ class ModelChecker implements Checker {
     const run = new Run(
       event,
       body,
-      { before, token, send, lateMicros: this.#reminderTimes.lateMicros(event, actor, request) },
+      {
+        before,
+        token,
+        send,
+        previous: this.#unfinished.latestRun(actor, request),
+        lateMicros: this.#reminderTimes.lateMicros(event, actor, request),
+      },
       this.#repeats,
     );
     this.#runs.set(body.run, run);
+    this.#unfinished.began(event, run);
     Object.assign(activation, { run, fate: 'open', hasRunCode: true });
     if (entry.is === 'onDeactivate') activation.phase = 'deactivating';
     return undefined;
@@ -372,7 +381,7 @@ class ModelChecker implements Checker {
     const { run } = activation;
     const violation = this.#conclude(event, activation, outcome);
     if (run === undefined) return violation;
-    if (run.passesOn(outcome)) run.start.send?.request.passedOn.add(outcome);
+    if (run.passesOn(outcome) || run.attempt.ignoredErrors.has(outcome)) run.start.send?.request.passedOn.add(outcome);
     return violation;
   }
 
@@ -401,7 +410,7 @@ class ModelChecker implements Checker {
     if ('mismatch' in judgement) return run.violation(event, judgement.mismatch);
     const { errors } = judgement.expectation;
     run.start.send?.request.allowed.set(thrown(outcome), event.index);
-    if (errors.includes(outcome) || run.attempt.mayFailWith(outcome)) {
+    if (errors.includes(outcome) || run.attempt.mayFailWith(outcome) || run.attempt.ignoredErrors.has(outcome)) {
       return run.attempt.judge(event, outcome) ?? this.#wrongRequestId(event, run);
     }
     const expected = `${titleOf(run)} ${errors.length > 0 ? `fails with ${errors.join(' or ')}` : 'succeeds'}`;
@@ -416,6 +425,7 @@ class ModelChecker implements Checker {
       run.violation(event, { expected: `ctx.request of ${titleOf(run)} ${expected}`, seen: `it is ${request}`, event: run.event });
     if (entry.is === 'onActivate' || entry.is === 'onDeactivate') return request === null ? undefined : wrong('is null');
     if (request === null) return wrong('is a string');
+    if (run.hasDrifted) return undefined;
     // A stale run of a reminder may rest on a setting that the model has never had.
     if (entry.is === 'onReminder' && 'mismatch' in run.judge()) return undefined;
     const id = getOrInsert(this.#requestIds, run.serves, () => run.start.send?.call.requestId ?? request);
@@ -435,8 +445,8 @@ function ofRecord(
   const { attempt } = run;
   if (body.type === 'program.work') return attempt.works(event, body, run.start.token, storeTroubleMicros);
   if (body.type === 'program.recorded') return run.concludedAt !== undefined ? undefined : attempt.recorded(event, body, run.mayMeetDamage);
-  run.calls += 1;
-  return void attempt.begins(event, `the record ${body.name}`, run.nextStep?.awaits);
+  const what = `the record ${body.name}${body.input === undefined ? '' : ` of ${body.input}`}`;
+  return void attempt.begins(event, what, run.nextStep?.awaits, body.input === undefined);
 }
 
 const titleOf = ({ begin, serves }: Run): string => `run ${begin.run}, for ${serves},`;
@@ -455,8 +465,8 @@ function postponed({ after, activation }: Commit, name: string): ActorData {
   return { ...after, reminders: new Map(after.reminders).set(name, failed) };
 }
 
-/** The data after a due time of this reminder has stalled. */
-function detached({ after }: Commit, name: string): ActorData {
+/** The data after an operator has dropped a due time of this reminder. */
+function dropped({ after }: Commit, name: string): ActorData {
   const reminder = after.reminders.get(name);
   const reminders = new Map(after.reminders);
   if (reminder?.next !== undefined) reminders.set(name, reminder.next);
@@ -474,16 +484,8 @@ export const actorsFollowTheModel: Invariant<AnyBody> = {
     ...(['program.record', 'program.work', 'program.recorded'] as const),
     ...(['activate.load', 'activate.done', 'activate.cycle', 'activate.fail', 'activate.drop'] as const),
     ...(['deactivate.yield', 'deactivate.done'] as const),
-    ...([
-      'invoke.start',
-      'invoke.end',
-      'invoke.suspected',
-      'operation.stall',
-      'call.mismatch',
-      'commit.start',
-      'commit.done',
-      'rollback',
-    ] as const),
+    ...(['invoke.start', 'invoke.end', 'invoke.suspected', 'commit.start', 'commit.done', 'rollback'] as const),
+    ...(['operation.interrupt', 'operation.finish', 'operation.stall', 'operation.retry', 'operation.dropping', 'operation.drop'] as const),
     ...(['reminder.set', 'reminder.write', 'reminder.find', 'reminder.fire', 'reminder.fail', 'reminder.clock'] as const),
     ...TRUTH_TYPES,
   ],

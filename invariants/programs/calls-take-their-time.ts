@@ -7,7 +7,7 @@ import { type Checker, type Invariant, type Knobs, violationAt, type ViolationDe
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import { SECOND } from '../../src/core/time.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { limits, RETRY_PAUSE } from '../../src/kelpie/tuning.js';
+import { limits, RETRY_PAUSE, TURN_WAIT_MICROS } from '../../src/kelpie/tuning.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { endsProcess, isSameProcess } from '../bookkeeping/processes.js';
 import { recoveryMicros } from '../bookkeeping/recovery-time.js';
@@ -42,6 +42,7 @@ interface ActorTime {
   progress: number;
   /** The calls of a repeat are sent only when the records of earlier runs have ended. */
   recordsUntil?: Micros;
+  isCalledByRepeat?: boolean;
   /** For each node, the end of the last owner that it has missed. */
   readonly losses: Map<NodeId, TraceEvent>;
   /** The nodes that could not release it. */
@@ -145,6 +146,7 @@ class CallsTakeTheirTimeChecker implements Checker {
     const run = 'run' in body && typeof body.run === 'string' ? time.runs.get(body.run) : undefined;
     switch (body.type) {
       case 'program.send': {
+        time.isCalledByRepeat ||= this.#repeats.has(body.by);
         const sentAt = Math.max(event.at, this.#repeats.get(body.by)?.recordsUntil ?? 0);
         return void time.calls.set(body.send, { event, sentAt, deadlineAt: event.at + (body.call.deadlineMicros ?? DEADLINE_MICROS) });
       }
@@ -174,6 +176,9 @@ class CallsTakeTheirTimeChecker implements Checker {
       }
       case 'operation.interrupt':
         return progress(body.pauseMicros);
+      case 'rollback':
+        // A repeat sends a new call as a read. If that would write, it first waits for a missing read, and then for a missing effect.
+        return body.reason === 'would-write' && time.isCalledByRepeat === true ? progress(2 * TURN_WAIT_MICROS) : undefined;
       case 'request.duplicate':
         return body.how === 'stored' ? progress() : undefined;
       case 'invoke.end':
@@ -241,6 +246,7 @@ export const callsTakeTheirTime: Invariant<AnyBody> = {
     ] as const),
     'forward',
     'kv.read',
+    'rollback',
     'claim.release-fail',
     'operation.interrupt',
     'request.duplicate',

@@ -36,6 +36,7 @@ function isMet(when: NonNullable<Step['when']>, latest = ''): boolean {
  */
 export function resolved(step: Step, held: readonly string[], repeats: number): Step | undefined {
   if (step.when !== undefined && !isMet(step.when, held.at(-1))) return undefined;
+  if (step.cached === (repeats % 2 === 0 ? 'even' : 'odd')) return undefined;
   if (step.do === 'throw' && repeats >= (step.runs ?? Number.POSITIVE_INFINITY)) return undefined;
   return step.uses === undefined ? step : withValue(step, held.slice(-step.uses));
 }

@@ -17,6 +17,8 @@ export const CALLS_MAX = limits.JOURNALED_CALLS_MAX;
 
 export const MISMATCH = 'idempotency-mismatch';
 export const CORRUPTED = 'corrupted';
+/** What a program throws if it lists a reminder that has stalled. */
+export const STALLED = 'overloaded';
 const FINAL_CODES = [MISMATCH, 'actor-error', 'reentrant', 'invalid-argument', 'too-large', 'not-found', 'already-exists', CORRUPTED];
 const RETRIABLE_CODES = [
   ...['transaction-conflict', 'commit-unknown', 'store-unavailable', 'timeout', 'overloaded'],
@@ -103,6 +105,8 @@ export interface Execution {
   readonly dueReminders?: ReadonlySet<string>;
   /** A record was damaged while it ran, so its uses of `kv` and `reminders` may fail with `corrupted`. */
   readonly mayMeetDamage?: boolean;
+  /** A reminder of the actor has stalled, and the program gives up if it lists that one. */
+  readonly mayMeetStall?: boolean;
   /** What the run has reported for each step. The model takes from it only the outcomes of calls and records, the time and random values. */
   readonly seen: readonly string[];
 }
@@ -270,6 +274,7 @@ class Draft {
       case 'reminders.cancel':
         return this.reminders.delete(reminderNameOf(step.name));
       case 'reminders.list':
+        if (this.#execution.mayMeetStall === true && seen[index] === thrown(STALLED)) reject(STALLED);
         return [...this.reminders].sort(([a], [b]) => byUtf8(a, b)).map(([name, reminder]) => listed(name, reminder));
       case 'call':
       case 'record': {
@@ -387,7 +392,7 @@ export function execute(before: ActorData, execution: Execution): Expectation {
     }
     const outcome = code === undefined ? (isHeld(step) ? draft.held(step, index) : observed(value)) : thrown(code);
     seen.push(outcome);
-    if (isHeld(step)) held.push(outcome);
+    if (isHeld(step) && step.cached === undefined) held.push(outcome);
     if (code !== undefined && step.catches !== true) return { seen, errors: [ERROR_CODES.includes(code) ? code : 'actor-error'] };
     result = step.do === 'return' ? value : [execution.run, value];
     if (step.do === 'return') break;

@@ -10,7 +10,14 @@ export type Entry =
   /** `send` names the call in `program.send`. */
   | { readonly is: 'call'; readonly send: string; readonly argument: string }
   | { readonly is: 'onActivate' | 'onDeactivate'; readonly steps: Program }
-  | { readonly is: 'onReminder'; readonly name: string; readonly dueMicros: Micros; readonly reminder: string };
+  | {
+      readonly is: 'onReminder';
+      readonly name: string;
+      readonly dueMicros: Micros;
+      readonly reminder: string;
+      readonly failures?: number;
+      readonly error?: string | null;
+    };
 
 /** `run` and `send` are unique in a simulation. A run is one attempt of an operation or a hook. */
 export type ProgramEventBody =
@@ -26,7 +33,14 @@ export type ProgramEventBody =
       readonly call: Call;
       readonly name?: string;
     }
-  | { readonly type: 'program.receive'; readonly actor: string; readonly send: string; readonly seen: string; readonly unsure: boolean }
+  | {
+      readonly type: 'program.receive';
+      readonly actor: string;
+      readonly send: string;
+      readonly seen: string;
+      readonly unsure: boolean;
+      readonly blocked?: true;
+    }
   /** `actor` is `ctx.self`, `request` is `ctx.request`, and `version` is that of the code. */
   | {
       readonly type: 'program.begin';
@@ -39,13 +53,15 @@ export type ProgramEventBody =
       readonly repeats?: number;
     }
   /** The code calls `ctx.record`. */
-  | { readonly type: 'program.record'; readonly actor: string; readonly run: string; readonly name: string }
+  | { readonly type: 'program.record'; readonly actor: string; readonly run: string; readonly name: string; readonly input?: string }
   /** The function of that record begins. The fields say what the code must get from it, whether it `returns`, and how long it takes. */
   | ({
       readonly type: 'program.work';
       readonly actor: string;
       readonly run: string;
       readonly returns?: true;
+      /** The idempotency key that it gets. */
+      readonly key?: string;
       readonly micros?: Micros;
     } & RecordOutcome)
   /** That record ends, and `ctx.signal` is not aborted. */

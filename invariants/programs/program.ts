@@ -79,6 +79,10 @@ export type Action =
       readonly micros?: Micros;
       readonly throws?: string;
       readonly runs?: number;
+      /** It declares `value` as its input, and gets a key. */
+      readonly hasInput?: true;
+      /** Its function tries this use of `ctx`, and catches the error. */
+      readonly misuses?: 'kv' | 'reminders' | 'call';
     }
   | { readonly do: 'take'; readonly from: Source }
   | { readonly do: 'sleep'; readonly micros: Micros; readonly heedsSignal?: true }
@@ -100,6 +104,10 @@ export type Step = Action & {
   readonly catches?: true;
   /** The program continues at once, and awaits the step at its end or never. What `kv` gives at the end is added to the result. */
   readonly awaits?: 'at-end' | 'never';
+  /** Of a call that is never awaited: its promise does not even get a handler. */
+  readonly ignores?: true;
+  /** A cache saves this read in the even or the odd runs for one purpose. The run does not hold its result. */
+  readonly cached?: 'even' | 'odd';
   /** Changes the objects that it passes, as soon as it has passed them, and those that it gets. */
   readonly scribbles?: true;
   /** A loop, in which a key or the name of a reminder ends with the number of the pass. `flow.ts` defines this field and the next two. */

@@ -9,10 +9,10 @@ const certain = (seen) => ({ seen, unsure: false });
 const REJECTED = thrown('not-found');
 
 /** Begins runs of one request. */
-function request(isForReminder = false) {
+function request() {
   const repeats = new Repeats();
-  return () => {
-    const attempt = repeats.begin(next(), 'the request', [], isForReminder ? 'onReminder' : 'call');
+  return (stored = 'first') => {
+    const attempt = repeats.begin(next(), 'the request', { program: [], stored, version: 0 });
     const begins = (content, awaits?) => attempt.begins(next(), content, awaits);
     const gets = (act, seen) => attempt.received(next(), act, certain(seen));
     return {
@@ -28,7 +28,7 @@ function request(isForReminder = false) {
       },
       take: (from, seen) => attempt.stepEnded(next(), { do: 'take', from }, seen),
       join: (seen) => attempt.stepEnded(next(), { do: 'join' }, seen),
-      works: (seen) => attempt.works(next(), certain(seen))?.expected,
+      works: (seen, key?) => attempt.works(next(), { ...certain(seen), key })?.expected,
       recorded: (seen, mayMeetDamage = false) => attempt.recorded(next(), certain(seen), mayMeetDamage)?.expected,
       ends: (outcome = 'ok') => attempt.judge(next(), outcome)?.expected,
     };
@@ -36,10 +36,10 @@ function request(isForReminder = false) {
 }
 
 /** A first run does this, and a second one begins. */
-function after(first, isForReminder = false) {
-  const begin = request(isForReminder);
+function after(first, stored?) {
+  const begin = request();
   first(begin());
-  return begin();
+  return begin(stored);
 }
 
 describe('a repeat', () => {
@@ -68,8 +68,8 @@ describe('a repeat', () => {
       return run.ends(outcome);
     };
     expect(judged(thrown(MISMATCH), MISMATCH)).toBeUndefined();
-    expect(judged('1', 'ok')).toMatch(/since it is b and was a/);
-    expect(judged(thrown(MISMATCH), 'ok')).toMatch(/as does its run/);
+    expect(judged('1', 'ok')).toMatch(/omits a/);
+    expect(judged(thrown(MISMATCH), 'ok')).toMatch(/omits a/);
   });
 
   it('has no other effect in the place of an earlier one', () => {
@@ -126,11 +126,17 @@ describe('a repeat', () => {
     expect(judged((first) => first.effect('b'))).toMatch(/gets 1 again/);
   });
 
-  it('of a reminder may give up without any call, if that is reported', () => {
-    const run = after((first) => first.effect('a'), true);
-    expect(run.ends()).toMatch(/is reported, since it skips a/);
-    run.attempt.mustReportSkip = false;
-    expect(run.ends()).toBeUndefined();
+  it('may leave out a read, and is not rejected for that', () => {
+    const run = after((first) => [first.call('read', '1'), first.effect('a')]);
+    run.call('a', '1');
+    expect([run.attempt.mayFailWith(MISMATCH), run.ends()]).toEqual([false, undefined]);
+  });
+
+  it('does not succeed after a drop, or with a failure that it has ignored', () => {
+    expect(after((first) => first.attempt.over(next(), 'was dropped')).ends()).toMatch(/since it was dropped/);
+    const run = request()();
+    run.attempt.ignoredErrors.add('not-found');
+    expect([run.ends('not-found'), run.ends()]).toEqual([undefined, expect.stringMatching(/never looked at/)]);
   });
 
   it('of a hook that has given way may make other calls', () => {
@@ -160,6 +166,32 @@ describe('a record', () => {
   it('runs its function again only after an error', () => {
     expect(again(REJECTED).works('2')).toBeUndefined();
     expect(again('1').works('2')).toMatch(/does not run its function again/);
+  });
+
+  it('has one key in all runs, which no other has', () => {
+    const keyed = (content, key) => {
+      const run = after((first) => [first.begins('pay'), first.works(REJECTED, 'k1')]);
+      run.begins(content);
+      return run.works('1', key);
+    };
+    expect([keyed('pay', 'k1'), keyed('mail', 'k2')]).toEqual([undefined, undefined]);
+    expect([keyed('pay', 'k2'), keyed('mail', 'k1')]).toEqual([expect.stringMatching(/k1 again/), expect.stringMatching(/of its own/)]);
+  });
+
+  it('without an input fails exactly on another state, unless an operator has retried it', () => {
+    const judged = (stored, isRetried = false) => {
+      const records = (run) => run.attempt.begins(next(), 'pay', undefined, true);
+      const run = after((first) => [records(first), first.works('1'), first.recorded('1')], stored);
+      records(run);
+      run.recorded('1');
+      if (isRetried) run.attempt.retried();
+      return [run.attempt.mayFailWith(MISMATCH), run.ends()];
+    };
+    expect([judged('first'), judged('other', true)]).toEqual([
+      [false, undefined],
+      [true, undefined],
+    ]);
+    expect(judged('other')[1]).toMatch(/has no input, and the state has changed/);
   });
 
   it('gives only what its function has returned', () => {

@@ -1,14 +1,13 @@
 /**
  * How operations repeat, by docs/reference/kelpie-actors.md: a repeat gets every result and error that came before an effect of an earlier run, and
- * fails if it then calls something else. The model does not see the journal. It checks a repeat only against calls that an earlier run has provably made,
- * and allows a mismatch only to a run that has read something else than another run, apart from what Kelpie promises to repeat.
+ * must make every earlier effect before a new one. The model does not see the journal. It checks a repeat only against calls that an earlier run has provably
+ * made, and allows a mismatch only to a run that has read something else than another run, apart from what Kelpie promises to repeat.
  */
 import { violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { CORRUPTED, isRetriable, MISMATCH, CALLS_MAX } from './model.js';
 import { isRepeatedSource, type Program, type Step } from './program.js';
-import type { Entry } from './program-events.js';
 import { codeIn, shown, SKIPPED, STARTED, thrown } from './values.js';
 
 interface Outcome {
@@ -22,8 +21,12 @@ export interface Act {
   readonly attempt: Attempt;
   /** Its place among those of its run, from 0. */
   readonly number: number;
-  /** Equal for the same call with the same argument. */
+  /** Equal in two runs for the same call with the same argument, and the same number of such calls before it. */
   readonly content: string;
+  /** The content of the first of the equal failed acts that it retries, and otherwise its own. */
+  readonly firstTry: string;
+  /** Present for a record without an input: how many of its name the run has begun before. */
+  readonly namesakes?: number;
   readonly event: number;
   readonly awaits: Step['awaits'];
   /** Absent if the run was over first. */
@@ -39,9 +42,10 @@ export interface Act {
 /** Binds the runs that begin after the event `since`. */
 type Known<T> = T & { readonly since: number };
 
-/** What later runs must repeat at one place. */
+/** What later runs must repeat of one call. */
 interface Binding {
-  readonly call: Known<{ readonly content: string }>;
+  /** The first run that has bound it. */
+  readonly by: Attempt;
   outcome?: Known<Outcome>;
   effectSince?: number;
 }
@@ -49,10 +53,23 @@ interface Binding {
 /** All runs for one request, due time or hook. */
 interface History {
   readonly serves: string;
-  /** Only a reminder may give up, by a run without any call. */
-  readonly mayGiveUp: boolean;
   readonly attempts: Attempt[];
-  readonly bindings: Map<number, Binding>;
+  /** By content. */
+  readonly bindings: Map<string, Binding>;
+  /** The keys that the functions of its records have got, by content. */
+  readonly keys: Map<string, string>;
+  /** An operator has retried it, and so has accepted another state. */
+  isRetried?: true;
+  /** It has been rejected after an effect, or dropped. */
+  end?: Known<{ readonly how: string }>;
+}
+
+/** What a run begins with. `stored` is undefined while the actor has no stored state. */
+export interface Setting {
+  readonly program: Program;
+  readonly stored: string | undefined;
+  readonly version: number;
+  readonly isHook?: boolean;
 }
 
 const textOf = ({ seen, unsure, cause }: Outcome): string =>
@@ -73,21 +90,68 @@ export class Attempt {
   #bindsOthers = true;
   /** The code with which the rule has rejected one of its calls. */
   #rejectedWith: string | undefined;
-  /** Kelpie has not reported a skipped call yet. */
-  mustReportSkip = true;
+  /** The codes of the failed calls at which the code has never looked. */
+  readonly ignoredErrors = new Set<string>();
+  readonly #setting: Setting;
+  /** Its equal acts. */
+  readonly #alike = new Map<string, Act[]>();
+  /** Of all requests. */
+  readonly #usedKeys: Set<string>;
 
-  constructor(history: History, event: number, program: Program) {
+  constructor(history: History, event: number, setting: Setting, usedKeys: Set<string>) {
     this.#history = history;
     this.#event = event;
-    this.#reads.set(-1, shown(program));
+    this.#setting = setting;
+    this.#usedKeys = usedKeys;
+    this.#reads.set(-1, shown(setting.program));
+  }
+
+  /** Whether a run for its request has provably had an effect. */
+  get hasEffect(): boolean {
+    return this.#history.bindings.values().some(({ effectSince }) => effectSince !== undefined);
+  }
+
+  get hasCalled(): boolean {
+    return this.#acts.length > 0;
+  }
+
+  /** Whether two runs for its request have made different calls at one place, which may give a call another id. */
+  get hasDrifted(): boolean {
+    const { attempts } = this.#history;
+    return attempts.some((one) =>
+      attempts.some((other) => one.#acts.some((act) => (other.#acts[act.number] ?? act).content !== act.content)),
+    );
   }
 
   /** The code begins a call or a record. */
-  begins(event: TraceEvent, content: string, awaits: Step['awaits']): Act {
-    const act: Act = { attempt: this, number: this.#acts.length, content, event: event.index, awaits };
+  begins(event: TraceEvent, what: string, awaits: Step['awaits'], isBareRecord = false): Act {
+    const alike = getOrInsert(this.#alike, what, (): Act[] => []);
+    const namesakes = alike.length;
+    const content = namesakes === 0 ? what : `${what}, for time ${namesakes + 1}`;
+    const last = alike.at(-1);
+    const firstTry = last?.outcome !== undefined && hasFailed(last.outcome) ? last.firstTry : content;
+    const act: Act = {
+      attempt: this,
+      number: this.#acts.length,
+      content,
+      firstTry,
+      event: event.index,
+      awaits,
+      ...(isBareRecord && { namesakes }),
+    };
     this.#acts.push(act);
+    alike.push(act);
     this.#hasOpenCalls ||= awaits !== undefined;
     return act;
+  }
+
+  retried(): void {
+    this.#history.isRetried = true;
+  }
+
+  /** No later run for its request may commit. */
+  over({ index }: TraceEvent, how: string): void {
+    this.#history.end ??= { how, since: index };
   }
 
   stepEnded(event: TraceEvent, step: Step, seen: string): void {
@@ -110,7 +174,7 @@ export class Attempt {
   /** Whether the rule may fail the run with this code, whatever its code does. */
   mayFailWith(code: string): boolean {
     if (code === 'too-large') return this.#acts.length > CALLS_MAX;
-    return code === MISMATCH && this.#history.attempts.some((other) => this.#differsFrom(other));
+    return code === MISMATCH && this.#history.attempts.some((other) => this.#differsFrom(other) || this.#mayDistrust(other));
   }
 
   /** The code gets the outcome while its run lasts. */
@@ -119,17 +183,23 @@ export class Attempt {
     act.outcome = outcome.seen === 'undefined' ? { ...outcome, seen: 'null' } : outcome;
     if (act.awaits === undefined) act.knownSince = event.index;
     if (hasFailed(outcome)) return;
-    if (this.#history.bindings.get(act.number)?.effectSince === undefined) return;
-    this.#bind(event, act);
+    if (this.#history.bindings.get(act.content)?.effectSince === undefined) return;
     this.#bindEarlier(event, act);
   }
 
   /** @param isThisCopy no other run has sent the same call. */
   tookEffect(event: TraceEvent, act: Act, isThisCopy: boolean): ViolationDetails | undefined {
-    const binding = this.#bind(event, act);
+    const binding = this.#bind(act);
     if (binding === undefined) return undefined;
-    if (binding.call.content !== act.content) {
-      return this.#violation(event, act, `is ${binding.call.content}`, `${act.content} takes effect`, binding.call.since);
+    const skipped = isThisCopy && binding.effectSince === undefined ? this.#omitted() : undefined;
+    if (skipped !== undefined) {
+      return this.#violation(
+        event,
+        act,
+        `waits for ${skipped[0]}, which has had an effect`,
+        `${act.content} takes effect`,
+        skipped[1].effectSince,
+      );
     }
     binding.effectSince ??= event.index;
     if (isThisCopy) this.#bindEarlier(event, act);
@@ -140,21 +210,36 @@ export class Attempt {
    * The function of the latest record begins, and will give this.
    * @param storeTroubleMicros a result from before this time may never have reached the store.
    */
-  works(event: TraceEvent, work: Outcome & { readonly returns?: true }, token = 0, storeTroubleMicros = -1): ViolationDetails | undefined {
+  works(
+    event: TraceEvent,
+    work: Outcome & { readonly returns?: true; readonly key?: string },
+    token = 0,
+    storeTroubleMicros = -1,
+  ): ViolationDetails | undefined {
     const act = this.#acts.at(-1);
     if (act === undefined) return undefined;
-    const stored = this.#before(this.#history.bindings.get(act.number)?.outcome);
+    const stored = this.#before(this.#history.bindings.get(act.content)?.outcome);
     if (stored !== undefined || act.work !== undefined) {
       return this.#violation(event, act, 'does not run its function again', 'the function runs', stored?.since);
     }
     const returned = this.#history.attempts
-      .map((other) => other.#acts[act.number])
-      .find((one) => one?.content === act.content && one.returns?.token === token && one.returns.event.at > storeTroubleMicros)?.returns;
+      .map((other) => other.#actOf(act.content))
+      .find((one) => one?.returns?.token === token && one.returns.event.at > storeTroubleMicros)?.returns;
     if (returned !== undefined) {
       return this.#violation(event, act, 'does not run a function again that returns', 'the function runs', returned.event.index);
     }
     act.work = work;
     if (work.returns) act.returns = { token, event };
+    return work.key === undefined ? undefined : this.#wrongKey(event, act, work.key);
+  }
+
+  #wrongKey(event: TraceEvent, act: Act, key: string): ViolationDetails | undefined {
+    const earlier = this.#history.keys.get(act.firstTry);
+    if (earlier !== undefined)
+      return earlier === key ? undefined : this.#violation(event, act, `has the key ${earlier} again`, `it has ${key}`);
+    if (this.#usedKeys.has(key)) return this.#violation(event, act, 'has a key of its own', `another record has had ${key}`);
+    this.#history.keys.set(act.firstTry, key);
+    this.#usedKeys.add(key);
     return undefined;
   }
 
@@ -166,8 +251,8 @@ export class Attempt {
     const act = this.#acts.at(-1);
     if (act === undefined) return undefined;
     const code = codeIn(outcome.seen);
-    const same = act.work === undefined ? this.#history.attempts.map((other) => other.#acts[act.number]) : [act];
-    const given = same.flatMap((one) => (one?.content === act.content && one.work !== undefined ? textOf(one.work) : []));
+    const same = act.work === undefined ? this.#history.attempts.map((other) => other.#actOf(act.content)) : [act];
+    const given = same.flatMap((one) => (one?.work !== undefined ? textOf(one.work) : []));
     const isOfRuntime = code !== undefined && (isRetriable(code) || (code === CORRUPTED && mayMeetDamage));
     const isExplained = given.includes(textOf(outcome)) || isOfRuntime || (code !== undefined && this.rejects(act, code));
     if (!isExplained) {
@@ -199,13 +284,11 @@ export class Attempt {
         : violationAt(event, `the run for ${serves} fails with ${code}, since ${why}`, ends, undefined, [this.#event, since]);
     for (const act of this.#acts) {
       if (act.outcome === undefined) continue;
-      const binding = bindings.get(act.number);
-      const call = this.#before(binding?.call);
+      const binding = bindings.get(act.content);
       const stored = this.#before(binding?.outcome);
       if (act.outcome.seen === thrown(MISMATCH) && this.mayFailWith(MISMATCH) && outcome === MISMATCH) return undefined;
-      if (call !== undefined && call.content !== act.content) {
-        const expected = `fails with ${MISMATCH}, as does its run, since it is ${act.content} and was ${call.content}`;
-        return this.#violation(event, act, expected, `it gets ${textOf(act.outcome)}, and ${ends}`, call.since);
+      if (act.namesakes !== undefined && stored !== undefined && binding !== undefined && this.#mustDistrust(binding.by)) {
+        return mustFail(MISMATCH, `${act.content} has no input, and the state has changed`, stored.since);
       }
       if (act.number >= CALLS_MAX) return mustFail('too-large', `it makes more than ${CALLS_MAX} calls`);
       if (stored !== undefined && textOf(stored) !== textOf(act.outcome)) {
@@ -215,16 +298,38 @@ export class Attempt {
     }
     if (this.#rejectedWith !== undefined) return mustFail(this.#rejectedWith, 'one of its calls was rejected with that');
     if (outcome !== 'ok') return undefined;
-    const omitted = [...bindings].find(
-      ([number, { effectSince = this.#event }]) => number >= this.#acts.length && effectSince < this.#event,
-    );
-    const givesUp = this.#history.mayGiveUp && this.#acts.length === 0;
-    if (omitted !== undefined && givesUp && this.mustReportSkip) {
-      const expected = `the run for ${serves} is reported, since it skips ${omitted[1].call.content}, which has had an effect`;
-      return violationAt(event, expected, 'it succeeds in silence', undefined, [this.#event, omitted[1].effectSince]);
-    }
-    if (givesUp) return undefined;
-    return omitted && mustFail(MISMATCH, `it omits ${omitted[1].call.content}, which has had an effect`, omitted[1].effectSince);
+    const end = this.#before(this.#history.end);
+    if (end !== undefined)
+      return violationAt(event, `no run for ${serves} succeeds, since it ${end.how}`, ends, undefined, [this.#event, end.since]);
+    const [ignored] = this.ignoredErrors;
+    if (ignored !== undefined) return mustFail(ignored, 'its code has never looked at a call that has failed');
+    const omitted = this.#omitted();
+    return omitted && mustFail(MISMATCH, `it omits ${omitted[0]}, which has had an effect`, omitted[1].effectSince);
+  }
+
+  /** An effect of an earlier run that this one has not begun. */
+  #omitted(): readonly [string, Binding] | undefined {
+    const isEarlier = ({ effectSince = this.#event }: Binding): boolean => effectSince < this.#event;
+    return this.#history.bindings.entries().find(([content, binding]) => isEarlier(binding) && this.#actOf(content) === undefined);
+  }
+
+  #actOf(content: string): Act | undefined {
+    return this.#acts.find((act) => act.content === content);
+  }
+
+  /** Whether a record without an input that both runs have begun may no longer be the same work. */
+  #mayDistrust(other: Attempt): boolean {
+    const bare = this.#acts.filter(({ namesakes }) => namesakes !== undefined);
+    if (other === this || !bare.some(({ content }) => other.#actOf(content) !== undefined)) return false;
+    if (other.#setting.stored !== this.#setting.stored || other.#setting.version !== this.#setting.version) return true;
+    const isParallel = other.#acts.some(({ awaits }) => awaits !== undefined);
+    return isParallel && bare.some(({ namesakes }) => namesakes !== 0) && this.hasDrifted;
+  }
+
+  #mustDistrust(other: Attempt): boolean {
+    const before = other.#setting.stored;
+    const now = this.#setting.stored;
+    return this.#history.isRetried !== true && this.#setting.isHook !== true && before !== undefined && now !== undefined && before !== now;
   }
 
   #before<T>(known: Known<T> | undefined): Known<T> | undefined {
@@ -236,13 +341,13 @@ export class Attempt {
     return hasReadOtherwise && other.#acts.some(({ number, content }) => this.#acts[number]?.content !== content);
   }
 
-  #bind({ index }: TraceEvent, { number, content }: Act): Binding | undefined {
-    return this.#bindsOthers ? getOrInsert(this.#history.bindings, number, () => ({ call: { content, since: index } })) : undefined;
+  #bind({ content }: Act): Binding | undefined {
+    return this.#bindsOthers ? getOrInsert(this.#history.bindings, content, (): Binding => ({ by: this })) : undefined;
   }
 
   #bindOutcome(event: TraceEvent, act: Act): void {
-    const binding = this.#bind(event, act);
-    if (binding?.call.content === act.content && act.outcome !== undefined) binding.outcome ??= { ...act.outcome, since: event.index };
+    const binding = this.#bind(act);
+    if (binding !== undefined && act.outcome !== undefined) binding.outcome ??= { ...act.outcome, since: event.index };
   }
 
   /** The run has made this call, and so has acted on all that it knew by then. */
@@ -257,14 +362,11 @@ export class Attempt {
 
 export class Repeats {
   readonly #histories = new Map<string, History>();
+  readonly #usedKeys = new Set<string>();
 
-  begin(event: TraceEvent, serves: string, program: Program, entry: Entry['is']): Attempt {
-    const history = getOrInsert(
-      this.#histories,
-      serves,
-      (): History => ({ serves, mayGiveUp: entry === 'onReminder', attempts: [], bindings: new Map() }),
-    );
-    const attempt = new Attempt(history, event.index, program);
+  begin(event: TraceEvent, serves: string, setting: Setting): Attempt {
+    const history = getOrInsert(this.#histories, serves, (): History => ({ serves, attempts: [], bindings: new Map(), keys: new Map() }));
+    const attempt = new Attempt(history, event.index, setting, this.#usedKeys);
     history.attempts.push(attempt);
     return attempt;
   }

@@ -14,14 +14,13 @@ import type { ProgramEventOf } from './program-events.js';
 import type { Act, Attempt } from './repeats.js';
 import { codeIn, shown, thrown } from './values.js';
 
-/** A run, as the maker of calls. Calls are recognized by their order, so those of every run of one request are the same requests. */
+/** A run, as the maker of calls. Calls are recognized by their content, so those of every run of one request are the same requests. */
 export interface Caller {
   /** Names the request, the due time or the hook that it serves. */
   readonly serves: string;
   readonly chain: readonly string[];
   readonly attempt: Attempt;
   readonly nextStep: Step | undefined;
-  calls: number;
 }
 
 interface Request {
@@ -57,6 +56,8 @@ export interface Send {
   readonly caller: Caller | undefined;
   /** Present if an actor has sent it. */
   readonly act: Act | undefined;
+  /** Its caller never looks at its outcome. */
+  readonly isIgnored: boolean;
   /** The sends with its name, oldest first. The called actor cannot tell them apart. */
   readonly copies: readonly Send[];
   certainError?: { readonly seen: string; readonly event: number };
@@ -71,6 +72,9 @@ export class Requests {
   readonly #copies = new Map<string, Send[]>();
   /** By actor: errors that all its waiting calls may get, such as that of a failed activation. */
   readonly #sharedErrors = new Map<string, Set<string>>();
+
+  /** An operation has been failing for long enough to block its actor. */
+  #hasStalls = false;
 
   constructor(callDepth: number, hadDamageSince: (micros: Micros) => boolean) {
     this.#hadDamageSince = hadDamageSince;
@@ -93,8 +97,7 @@ export class Requests {
     if (caller !== undefined && rejection === undefined) {
       const content = `${call.operation} of ${actor} with ${shown(argumentOf(call, carried))}`;
       act = caller.attempt.begins(event, content, caller.nextStep?.awaits);
-      caller.calls += 1;
-      name = `call ${caller.calls} of ${caller.serves}, to ${actor}`;
+      name = `call ${carried} of ${caller.serves}, to ${actor}`;
     }
     const namesakes = getOrInsert(this.#requests, name, () => new Map<string, Request>());
     const request = getOrInsert(
@@ -107,9 +110,24 @@ export class Requests {
     const { deadlineMicros = DEADLINE_MICROS } = call;
     const retriesUntil = by === 'client' ? event.at + deadlineMicros - Math.ceil(deadlineMicros / DRIFT_ONE_IN) : 0;
     const copies = getOrInsert(this.#copies, carried, (): Send[] => []);
-    const sent: Send = { event: event.index, retriesUntil, call, request, chain, rejection, caller, act, copies };
+    const sent: Send = {
+      event: event.index,
+      retriesUntil,
+      call,
+      request,
+      chain,
+      rejection,
+      caller,
+      act,
+      copies,
+      isIgnored: caller?.nextStep?.ignores === true,
+    };
     copies.push(sent);
     this.#sends.set(send, sent);
+  }
+
+  noteStall(): void {
+    this.#hasStalls = true;
   }
 
   allowForAll(actor: string, code: string): void {
@@ -142,7 +160,9 @@ export class Requests {
         ...request.allowed.values(),
       ]);
     if (isAwaited) act?.attempt.received(event, act, body);
+    if (isAwaited && send.isIgnored && code !== undefined) send.caller?.attempt.ignoredErrors.add(code);
     if (isLate && code !== undefined) return undefined;
+    if (body.blocked && !this.#hasStalls) return violation('is not blocked, since no operation is listed');
     if (rejection !== undefined) return code === rejection ? undefined : violation(`is rejected with ${rejection}`);
     // A typed call turns a result of null into undefined.
     const seen = call.typed === true ? ({ undefined: 'null', null: 'null through a typed call' }[body.seen] ?? body.seen) : body.seen;
@@ -156,7 +176,7 @@ export class Requests {
       return violation(`gets what its actor has returned or thrown: ${[...request.allowed.keys()].join(' or ') || 'nothing so far'}`);
     }
     if (code !== undefined) {
-      if (isRetriable(code) && event.at < send.retriesUntil && !request.passedOn.has(code))
+      if (isRetriable(code) && event.at < send.retriesUntil && !request.passedOn.has(code) && !body.blocked)
         return violation('is retried until its deadline');
       // Code compensates for a certain rejection, so that also speaks for the copies of earlier runs.
       const certain = body.unsure ? [] : isRetriable(code) || send.caller === undefined ? [send] : copiesUpTo(send);

@@ -13,7 +13,6 @@ const takingUnchecked =
       list: () => reminders.list(),
       changes: () => reminders.changes(),
       postpone: (due, error) => reminders.postpone(due, error),
-      detach: (due) => reminders.detach(due),
       async take(due) {
         isTaking = true;
         try {

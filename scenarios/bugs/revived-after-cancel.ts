@@ -24,7 +24,6 @@ const fromCopies =
       cancel: (name) => reminders.cancel(name),
       changes: () => reminders.changes(),
       postpone: (due, error) => reminders.postpone(due, error),
-      detach: (due) => reminders.detach(due),
       async set(name, setting) {
         await reminders.set(name, setting);
         const copy = (await reminders.list()).find((reminder) => reminder.name === name);

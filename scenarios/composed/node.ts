@@ -11,7 +11,7 @@ import { STANDING_TIMERS } from '../shared/builders/held-resources.js';
 import { serveWatched } from '../shared/builders/kelpie-system.js';
 import { sandboxNode } from '../shared/builders/sandbox-scenario.js';
 import { overriding } from '../drills/rig/store.js';
-import { ownProgram, programActors } from '../shared/programs/program-actors.js';
+import { ownProgram, programActors, programOperator } from '../shared/programs/program-actors.js';
 import { agentProgram } from '../shared/workloads/agent-program.js';
 import { alarmType } from '../shared/workloads/alarm-actor.js';
 import { bankActors } from '../shared/workloads/bank.js';
@@ -61,7 +61,7 @@ export async function serveComposed(given: Platform, stage: Stage<KelpieParts>):
       ...agents.actors,
       ...sandboxes.actors,
     ],
-    services: [new StoreCheck(peers), ...clusterServices(peers), ...agents.services, sandboxes, ownProgram(stage.hosts)],
+    services: [new StoreCheck(peers), ...clusterServices(peers), ...agents.services, sandboxes, ownProgram(stage.hosts), programOperator()],
     // One more sweeps the sandboxes, and the check of the store keeps asking each peer that has not responded.
     standingTimers: STANDING_TIMERS + 1 + peers.length,
   });

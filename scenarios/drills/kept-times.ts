@@ -252,12 +252,11 @@ const journals: Step = async (rig) => {
   await rig.sleep(EXPIRY_LATE_MICROS + SECOND);
   rig.expect('those that are left after that', await stored(), 0);
   rig.expect('the effects of a reminder that keeps failing', await rig.call(cell('called-by-d'), read), 1);
-  await rig.call(cell('d'), (ctx) => ctx.reminders.cancel('r'));
-  await rig.sleep(EXPIRY_LATE_MICROS);
   const operator = stalledOperations(rig.access('n1'));
   const stalled = await rig.on('n1', () => operator.list());
-  rig.expect('the stalled operations after it was cancelled', stalled.length, 1);
+  rig.expect('the stalled operations', stalled.length, 1);
   for (const operation of stalled) await rig.on('n1', () => operator.drop(operation));
+  await rig.call(cell('d'), (ctx) => ctx.reminders.cancel('r'));
   await rig.sleep(EXPIRY_LATE_MICROS);
   rig.expect('what is kept for it after it was dropped', (await rig.store.keys(repeatPrefixes.DUE_TIMES)).length, 0);
 };

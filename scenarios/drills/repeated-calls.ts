@@ -12,7 +12,7 @@ import { BINDING_STEPS } from './repeated-calls/bindings.js';
 import { COMPENSATION_STEPS } from './repeated-calls/compensations.js';
 import { RECORD_STEPS } from './repeated-calls/recorded.js';
 import { REMINDER_STEPS } from './repeated-calls/reminders.js';
-import { INTERRUPTIONS, MISMATCH, Setting, thenFailing } from './repeated-calls/setting.js';
+import { INTERRUPTED, INTERRUPTIONS, MISMATCH, Setting, thenDropping, thenFailing } from './repeated-calls/setting.js';
 
 const CALLS = 3;
 
@@ -80,7 +80,7 @@ const diverging: Step = async (rig) => {
     const { caller, a, b } = await setting.next();
     const sinceMicros = rig.now;
     const first = thenFailing((ctx) => callOf(ctx)(a).then(() => callOf(ctx)(a)));
-    rig.expect('a run that throws after its calls', await setting.send(caller, first), 'error invalid-argument');
+    rig.expect('a run that throws after its calls', await setting.send(caller, first), INTERRUPTED);
     await setting.forget();
     // Code that catches the rejection must not get past it.
     const outcome = await setting.send(caller, (ctx) =>
@@ -103,7 +103,7 @@ export const repeatedCalls = drill({
   summary: 'Kills, lost responses and errors are aimed at calls between actors, whose repeats take the same path or another',
   steps: {
     interrupted,
-    diverging,
+    diverging: thenDropping(diverging),
     ...BINDING_STEPS,
     ...COMPENSATION_STEPS,
     ...RECORD_STEPS,

@@ -6,8 +6,8 @@
 (*                                                                         *)
 (* The operation is stored as open before its call is sent.  While it is   *)
 (* open, the actor commits nothing else, unless it has given way in a      *)
-(* cycle of calls.  It ends by returning or by throwing, or it stalls and  *)
-(* waits for an operator.                                                  *)
+(* cycle of calls.  It ends by returning or by throwing, or an operator    *)
+(* drops it.  Being listed as stalled changes nothing of that.             *)
 (*                                                                         *)
 (* Steps and their events, for the node that has the actor:                *)
 (*   Start           invoke.start                                          *)
@@ -15,11 +15,11 @@
 (*   Send            commit.start                                          *)
 (*   End             invoke.end                                            *)
 (*   Interrupt       operation.interrupt                                   *)
-(*   Stall           operation.stall, or hidden if its node dies first     *)
+(*   Order           operation.dropping                                    *)
 (*   GiveWay         call.end, with the error of a cycle                   *)
 (*   Other           commit.start of another request                       *)
 (*   Crash           activate.load                                         *)
-(* Hidden: Open, Call, Drop, Commit, Close, StoreStall.                    *)
+(* Hidden: Open, Call, Drop, Commit, Close, Discard.                       *)
 (***************************************************************************)
 EXTENDS Naturals
 
@@ -31,16 +31,18 @@ VARIABLES
     sent,       \* a copy of its call is under way
     effects,    \* how often that call has taken effect
     yielded,    \* it has given way in a cycle
+    ordered,    \* an operator has ordered its drop
     wrong       \* what has gone wrong
 
-vars == <<stored, phase, sent, effects, yielded, wrong>>
+vars == <<stored, phase, sent, effects, yielded, ordered, wrong>>
 
 TypeOK ==
-    /\ stored \in {"Absent", "Open", "Stalled", "Ended", "Done"}
-    /\ phase \in {"Idle", "Running", "Committing", "Threw", "Failed", "Stalling"}
+    /\ stored \in {"Absent", "Open", "Ended", "Done"}
+    /\ phase \in {"Idle", "Running", "Committing", "Threw", "Failed"}
     /\ sent \in BOOLEAN
     /\ effects \in 0..2
     /\ yielded \in BOOLEAN
+    /\ ordered \in BOOLEAN
     /\ wrong \in {"Nothing", "Overtaken", "Abandoned"}
 
 Init ==
@@ -49,10 +51,11 @@ Init ==
     /\ sent = FALSE
     /\ effects = 0
     /\ yielded = FALSE
+    /\ ordered = FALSE
     /\ wrong = "Nothing"
 
 call == <<sent, effects>>
-marks == <<yielded, wrong>>
+marks == <<yielded, ordered, wrong>>
 InRun == phase \in {"Running", "Committing"}
 
 \* A caller, the actor itself or an operator begins a run, or the actor begins another after a conflict.
@@ -62,7 +65,7 @@ Start ==
 
 Open ==
     /\ phase = "Running"
-    /\ stored \in {"Absent", "Stalled", "Ended"}
+    /\ stored \in {"Absent", "Ended"}
     /\ stored' = "Open"
     /\ UNCHANGED <<phase, call, marks>>
 
@@ -112,39 +115,34 @@ Close ==
     /\ phase = "Threw" \/ (phase = "Failed" /\ (Bug = "DeadlineEnds" \/ (effects = 0 /\ ~sent)))
     /\ stored' = IF effects = 0 /\ ~sent THEN "Absent" ELSE "Ended"
     /\ wrong' = IF phase = "Failed" /\ effects > 0 THEN "Abandoned" ELSE wrong
-    /\ UNCHANGED <<phase, call, yielded>>
+    /\ UNCHANGED <<phase, call, yielded, ordered>>
 
-StoreStall ==
-    /\ stored = "Open"
-    /\ phase \in {"Threw", "Failed"}
-    /\ stored' = "Stalled"
-    /\ phase' = "Stalling"
-    /\ UNCHANGED <<call, marks>>
+Order ==
+    /\ ordered' = TRUE
+    /\ UNCHANGED <<stored, phase, call, yielded, wrong>>
 
-\* A run may also fail before its code starts.
-Stall ==
-    /\ ~InRun
-    /\ stored' = "Stalled"
-    /\ phase' = "Idle"
-    /\ UNCHANGED <<call, marks>>
+\* The drop is stored, maybe after its node has died. The effects stay.
+Discard ==
+    /\ stored = "Open" /\ ordered
+    /\ stored' = "Ended"
+    /\ UNCHANGED <<phase, call, marks>>
 
 Interrupt ==
-    /\ ~InRun /\ phase # "Stalling"
+    /\ ~InRun
     /\ phase' = "Idle"
     /\ UNCHANGED <<stored, call, marks>>
 
 GiveWay ==
     /\ yielded' = TRUE
-    /\ UNCHANGED <<stored, phase, call, wrong>>
+    /\ UNCHANGED <<stored, phase, call, ordered, wrong>>
 
-\* Another operation changes the actor. Under the same claim, it would know of a stall.
+\* Another operation changes the actor.
 Other ==
     /\ ~InRun
-    /\ phase # "Stalling" \/ yielded
     /\ stored # "Open" \/ yielded \/ Bug = "NotFirst"
     /\ wrong' = IF stored \in {"Absent", "Open"} /\ effects > 0 /\ ~yielded THEN "Overtaken" ELSE wrong
     /\ phase' = "Idle"
-    /\ UNCHANGED <<stored, call, yielded>>
+    /\ UNCHANGED <<stored, call, yielded, ordered>>
 
 \* The activation is lost or has ended, and another one has the actor.
 Crash ==
@@ -161,8 +159,8 @@ Next ==
     \/ Commit
     \/ \E how \in {"returned", "threw", "stopped"} : End(how)
     \/ Close
-    \/ StoreStall
-    \/ Stall
+    \/ Order
+    \/ Discard
     \/ Interrupt
     \/ GiveWay
     \/ Other

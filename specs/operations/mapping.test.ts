@@ -34,7 +34,7 @@ test.each([
   ['it times out before any effect', [...called, end('timeout'), ...other()]],
   ['a new owner has finished it', [...withdrawn, load(2), start('pay', 2), commit('pay', 2), end('ok', { token: 2 }), ...other(2)]],
   ['its node has died during its commit', [...withdrawn, commit('pay'), load(2), ...other(2)]],
-  ['it has stalled', [...withdrawn, end('timeout'), about('operation.stall'), ...other()]],
+  ['it is dropped', [...withdrawn, end('timeout'), about('operation.dropping'), ...other()]],
   ['it has given way in a cycle', [...withdrawn, cycle, end('transaction-conflict'), about('operation.interrupt'), ...other()]],
   ['it was let through in a cycle', [...givenWay, ...withdrawn.slice(1), end('timeout'), about('operation.interrupt'), ...other()]],
 ])('another operation may commit after one with a call if %s', (_, events) => {
@@ -44,6 +44,7 @@ test.each([
 test.each([
   ['its caller has stopped waiting', [...withdrawn, end('timeout'), ...other()]],
   ['it waits for its next run', [...withdrawn, end('timeout'), about('operation.interrupt'), ...other()]],
+  ['it has stalled', [...withdrawn, end('timeout'), about('operation.stall'), ...other()]],
   ['its node has died', [...withdrawn, load(2), ...other(2)]],
 ])('no other operation may commit after one with an effect if %s', (_, events) => {
   expect(judge(events)).toBe('commit.start: Other');

@@ -14,14 +14,14 @@ const EVENT_TYPES = [
   'commit.start',
   'commit.done',
   'operation.interrupt',
-  'operation.stall',
+  'operation.dropping',
 ] as const;
 type Type = (typeof EVENT_TYPES)[number];
 
 interface Operation {
   readonly instance: string;
   hasEffect: boolean;
-  /** Its code has returned or thrown, or it has stalled. */
+  /** Its code has returned or thrown, or an operator drops it. */
   mayHaveEnded: boolean;
   /** It has given way in a cycle of calls, or was let through by one that has. */
   isInCycle?: true;
@@ -49,6 +49,8 @@ class Operations implements Projection<Type> {
   observe(body: BodyOf<Type>, { node }: TraceEvent): void {
     const actor = getOrInsert(this.#actors, body.actor, (): Actor => ({ newestToken: 0, node, running: undefined, operations: new Map() }));
     if (body.type === 'commit.done') return this.#tookEffect(this.#callers.get(`${body.actor} commit ${body.commit}`));
+    // Any node may drop the operation of an actor that has no owner.
+    if (body.type === 'operation.dropping') return this.#ordered(actor.operations.get(body.request));
     if (body.type === 'activate.load') {
       if (!isNewestHolder(actor, body.token)) return;
       Object.assign(actor, { node, running: undefined });
@@ -61,7 +63,7 @@ class Operations implements Projection<Type> {
   /** The next `activate.load` says all that matters. */
   processEnded(): void {}
 
-  #ofHolder(actor: Actor, body: Exclude<BodyOf<Type>, { readonly type: 'activate.load' | 'commit.done' }>): void {
+  #ofHolder(actor: Actor, body: Exclude<BodyOf<Type>, { readonly type: 'activate.load' | 'commit.done' | 'operation.dropping' }>): void {
     const named = 'request' in body && body.request !== null ? actor.operations.get(body.request) : undefined;
     switch (body.type) {
       case 'invoke.start':
@@ -90,10 +92,9 @@ class Operations implements Projection<Type> {
         return this.#see(named, step('End', how));
       }
       case 'operation.interrupt':
-      case 'operation.stall':
-        if (named === undefined || actor.running === body.request || (body.type === 'operation.interrupt' && body.mayHaveEnded)) return;
-        named.mayHaveEnded = body.type === 'operation.stall';
-        return this.#see(named, step(named.mayHaveEnded ? 'Stall' : 'Interrupt'));
+        if (named === undefined || actor.running === body.request || body.mayHaveEnded) return;
+        named.mayHaveEnded = false;
+        return this.#see(named, step('Interrupt'));
     }
   }
 
@@ -121,6 +122,11 @@ class Operations implements Projection<Type> {
     });
   }
 
+  #ordered(operation: Operation | undefined): void {
+    if (operation !== undefined) operation.mayHaveEnded = true;
+    this.#see(operation, step('Order'));
+  }
+
   #giveWay(operation: Operation): void {
     operation.isInCycle = true;
     this.#see(operation, step('GiveWay'));
@@ -139,6 +145,6 @@ class Operations implements Projection<Type> {
 
 export const mapping: Mapping<EventBody['type']> = {
   module: 'KelpieOperations',
-  hidden: ['Open', 'Call', 'Drop', 'Commit', 'Close', 'StoreStall'],
+  hidden: ['Open', 'Call', 'Drop', 'Commit', 'Close', 'Discard'],
   ...projectEvents(EVENT_TYPES, (instances) => new Operations(instances)),
 };

@@ -5,8 +5,8 @@ import type { Json } from '../../../src/kelpie/values/json.js';
 import { repeatPrefixes } from '../../../src/kelpie/storage/keys.js';
 import { add, type Code, read, RUN } from '../rig/cells.js';
 import type { Step } from '../rig/drill.js';
-import { MOMENT_MICROS } from '../rig/rig.js';
-import { CALLEE, CALLER, MISMATCH, REJECTED, Setting, storedEntries, thenFailing, unless } from './setting.js';
+import { MOMENT_MICROS, settled } from '../rig/rig.js';
+import { CALLEE, CALLER, MISMATCH, REJECTED, rejection, Setting, storedEntries, thenDropping, thenFailing, unless } from './setting.js';
 
 /** A rejection binds only if an actor further down has had an effect. */
 const remains: Step = async (rig) => {
@@ -16,9 +16,13 @@ const remains: Step = async (rig) => {
     const { caller: middle } = await setting.next();
     const { caller: inner } = await setting.next();
     await rig.attempt(CALLEE, middle, read);
-    const failing = hasEffect ? thenFailing((ctx) => rig.codes.call(ctx, a, add)) : unless(() => true);
+    const failing = hasEffect ? thenFailing((ctx) => rig.codes.call(ctx, a, add), rejection) : unless(() => true);
     const relayed = rig.codes.payload((ctx) => rig.codes.call(ctx, inner, failing));
-    const seen = [await setting.send(caller, (ctx) => ctx.call(middle, RUN, relayed))];
+    const seen: Json[] = [];
+    await setting.send(
+      caller,
+      thenFailing(async (ctx) => seen.push(await settled(() => ctx.call(middle, RUN, relayed)))),
+    );
     await setting.forget();
     seen.push(await setting.send(caller, (ctx) => rig.codes.call(ctx, b, add)));
     rig.expect('a rejection from two actors down, and another call in its place', seen, [REJECTED, hasEffect ? MISMATCH : 1]);
@@ -73,7 +77,7 @@ const overtaken: Step = async (rig) => {
       });
     const repetition: Code = (ctx) => ctx.call(a, RUN, rig.codes.payload(addOnce, 5), { timeoutMicros: 2 * MOMENT_MICROS });
     if (end === 'lost response') rig.wires.dropOnce(({ kind }) => kind === 'reply');
-    await send(end === 'failure' ? thenFailing(repetition) : repetition, true);
+    await send(end === 'failure' ? thenFailing(repetition, rejection) : repetition, true);
     await rig.sleep(MOMENT_MICROS);
     if (end === 'lost response') {
       rig.expect(
@@ -104,9 +108,9 @@ const storedDigest: Step = async (rig) => {
 };
 
 export const BINDING_STEPS: Readonly<Record<string, Step>> = {
-  remains,
+  remains: thenDropping(remains),
   overtaken,
-  'relayed effect': relayedEffect,
-  'repeated result': repeatedResult,
-  'stored digest': storedDigest,
+  'relayed effect': thenDropping(relayedEffect),
+  'repeated result': thenDropping(repeatedResult),
+  'stored digest': thenDropping(storedDigest),
 };

@@ -3,7 +3,7 @@ import type { RequestId } from '../../../src/kelpie/values/ids.js';
 import { add, type Code, read } from '../rig/cells.js';
 import { breaking, LOSES_LEASES, type Step } from '../rig/drill.js';
 import { MOMENT_MICROS, settled } from '../rig/rig.js';
-import { CALLEE, CALLER, REJECTED, Setting, thenFailing, transferOf, unless } from './setting.js';
+import { CALLEE, CALLER, REJECTED, rejection, Setting, thenFailing, transferOf, unless } from './setting.js';
 
 const refunded: Step = async (rig) => {
   const setting = await new Setting(rig).start();
@@ -15,17 +15,17 @@ const refunded: Step = async (rig) => {
     b,
     unless(() => isFrozen),
   );
+  let isKilled = rig.random.chance(1, 2);
+  const code: Code = async (ctx, place) => {
+    await rig.codes.call(ctx, b, read);
+    if (isKilled) return transfer(ctx, place);
+    await settled(() => transfer(ctx, place));
+    isKilled = true;
+    isFrozen = false;
+    rig.platform.clock.after(0, () => setting.restart(CALLER));
+    return place.clock.sleep(MOMENT_MICROS);
+  };
   for (let run = 1; run <= 3; run++) {
-    let isKilled = run > 1 || rig.random.chance(1, 2);
-    const code: Code = async (ctx, place) => {
-      await rig.codes.call(ctx, b, read);
-      if (isKilled) return transfer(ctx, place);
-      await settled(() => transfer(ctx, place));
-      isKilled = true;
-      isFrozen = false;
-      rig.platform.clock.after(0, () => setting.restart(CALLER));
-      return place.clock.sleep(MOMENT_MICROS);
-    };
     const outcome = await rig.call(caller, code, { requestId: 'r' });
     rig.expect(
       `run ${run} of a transfer, and the balances`,
@@ -38,7 +38,7 @@ const refunded: Step = async (rig) => {
   }
 };
 
-/** The caller dies while its callee fails after calls of its own. That id is never revoked, and its failure is certain only if it is final. */
+/** The caller dies while its callee fails after calls of its own. That id is never revoked, and its rejection is stored. */
 const nestedFailure: Step = async (rig) => {
   const setting = await new Setting(rig).start();
   for (const refunds of [false, true]) {
@@ -52,7 +52,7 @@ const nestedFailure: Step = async (rig) => {
           b,
           unless(() => true),
         )
-      : thenFailing((ctx) => rig.codes.call(ctx, a, add));
+      : thenFailing((ctx) => rig.codes.call(ctx, a, add), rejection);
     let isAhead = true;
     const inner: Code = (ctx, place) => {
       if (isAhead) rig.platform.clock.after(0, () => setting.restart(CALLER));
@@ -60,8 +60,7 @@ const nestedFailure: Step = async (rig) => {
       return work(ctx, place);
     };
     const outcome = await rig.call(caller, (ctx) => settled(() => rig.codes.call(ctx, teller, inner)), { requestId: 'r' });
-    const expected = refunds ? [REJECTED, [0]] : ['unknown invalid-argument', [1]];
-    rig.expect('the failure that a repeat gets, and its effects', [outcome, await setting.totals(a)], expected);
+    rig.expect('the failure that a repeat gets, and its effects', [outcome, await setting.totals(a)], [REJECTED, [refunds ? 0 : 1]]);
   }
 };
 
@@ -105,7 +104,7 @@ const closedAccount: Step = breaking(LOSES_LEASES, async (rig) => {
     };
     const transfer = transferOf(rig, a, b, deposit);
     const outcome = await rig.call(caller, transfer, { requestId: 'r' });
-    await setting.send(caller, transfer);
+    await rig.attempt(CALLER, caller, transfer, { requestId: 'r' });
     await rig.attempt(CALLEE, b, add, { requestId: String(firstCopy), argument: 30 });
     const seen = [outcome === null, await setting.totals(a, b)];
     rig.expect('whether a transfer succeeds, and the balances after a late deposit', seen, [losesActor, losesActor ? [-30, 30] : [0, 0]]);

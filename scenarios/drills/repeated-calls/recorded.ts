@@ -5,7 +5,7 @@ import type { Json } from '../../../src/kelpie/values/json.js';
 import { add, cell, type CellContext, type Code } from '../rig/cells.js';
 import { breaking, LOSES_LEASES, type Step } from '../rig/drill.js';
 import { MOMENT_MICROS } from '../rig/rig.js';
-import { INTERRUPTIONS, REJECTED, rejection, Setting, thenFailing, unless } from './setting.js';
+import { INTERRUPTED, interruption, INTERRUPTIONS, rejection, Setting, thenDropping, thenFailing, unless } from './setting.js';
 
 /** Adds 1, whatever its argument is. */
 const count: Code = (ctx, place) => add(ctx, { ...place, argument: 1 });
@@ -58,9 +58,9 @@ const drawnEarly: Step = async (rig) => {
     const drawn = [...ctx.random.bytes(30_000).subarray(-8)];
     await rig.codes.call(ctx, a, count);
     if (runs > 1) await rig.codes.call(ctx, b, count, drawn);
-    if (runs < 3) throw rejection('not yet');
+    if (runs < 3) throw interruption();
   };
-  for (const expected of [REJECTED, REJECTED, null]) {
+  for (const expected of [INTERRUPTED, INTERRUPTED, null]) {
     runs += 1;
     rig.expect(`run ${runs}`, await setting.send(caller, code), expected);
   }
@@ -76,7 +76,7 @@ const drawnForLater: Step = async (rig) => {
   const code: Code = async (ctx) => {
     const drawn = ctx.random.int(1_000_000);
     await rig.codes.call(ctx, a, count);
-    await Promise.all([rig.codes.call(ctx, b, deposit), rig.codes.call(ctx, a, count, drawn)]);
+    await Promise.all([rig.codes.call(ctx, b, deposit), rig.codes.call(ctx, a, count, drawn)]).catch(() => Promise.reject(interruption()));
   };
   await setting.send(caller, code);
   await setting.forget();
@@ -209,7 +209,7 @@ export const RECORD_STEPS: Readonly<Record<string, Step>> = {
   'drawn early': drawnEarly,
   'drawn for later': drawnForLater,
   stamped,
-  long,
+  long: thenDropping(long),
   recorded,
   'many records': manyRecords,
   parallel,

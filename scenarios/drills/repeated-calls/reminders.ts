@@ -1,10 +1,11 @@
-/** Reminders that fail after their calls. One that waits for a change gets to see it, and one that can only fail again blocks no later period. */
+/** Reminders that fail after their calls. One that waits for a change gets to see it, and one that can only fail again goes on with its next period after a drop. */
 import type { Micros } from '../../../src/core/ports.js';
 import { SECOND } from '../../../src/core/time.js';
 import { Reminders } from '../../../src/kelpie/reminders/reminders.js';
 import { ON_REMINDER } from '../../../src/kelpie/calls/call-messages.js';
 import { repeatPrefixes } from '../../../src/kelpie/storage/keys.js';
 import { type ActorRef, requestId } from '../../../src/kelpie/values/ids.js';
+import { stallOperator } from '../../shared/operators/stall-operator.js';
 import { add, cell, type Code, read } from '../rig/cells.js';
 import { breaking, type Step } from '../rig/drill.js';
 import { type NodePlan, type Rig, settled } from '../rig/rig.js';
@@ -20,6 +21,9 @@ const writesOf = (rig: Rig, { key }: ActorRef) => rig.events('reminder.write').f
 
 const written = (rig: Rig, owner: ActorRef, why: string, count = 1): Promise<unknown> =>
   rig.until(`${owner.key} writes '${why}'`, () => writesOf(rig, owner).filter((write) => write.why === why).length >= count);
+
+const interrupted = (rig: Rig, { key }: ActorRef, count = 1): Promise<unknown> =>
+  rig.until(`${key} is interrupted`, () => rig.events('operation.interrupt').filter(({ body }) => body.actor === key).length >= count);
 
 /** It reads, and throws until its time has come. */
 const waiting: Step = async (rig) => {
@@ -51,7 +55,7 @@ const gated: Step = breaking({ 'exactly-once': 'a read runs again after its resu
     throw rejection('the gate is closed');
   };
   await plan(rig, caller, code);
-  await written(rig, caller, 'retry', 2);
+  await interrupted(rig, caller, 2);
   await rig.call(b, add);
   await written(rig, caller, 'end');
   rig.expect('the payments of a reminder that has waited', await setting.totals(a), [11]);
@@ -68,7 +72,7 @@ const replacedRead: Step = async (rig) => {
     if (attempts < 3) throw rejection('not yet');
   };
   await plan(rig, caller, code);
-  await written(rig, caller, 'retry', 2);
+  await interrupted(rig, caller);
   // Other nodes compare the stored digest with their own.
   const [{ digest = '' } = {}] = await storedEntries(rig, repeatPrefixes.DUE_TIMES);
   rig.expect('the end of the digest of a call under a new id', digest.slice(digest.indexOf('.')), '.1');
@@ -78,7 +82,7 @@ const replacedRead: Step = async (rig) => {
 
 /** The first period refunds a rejected deposit, or no longer repeats its call. The later ones must pay, in their rhythm. */
 const standingOrders: Step = async (rig) => {
-  const setting = await new Setting(rig, PLAN).start();
+  const setting = await new Setting(rig, { ...PLAN, services: () => [new Reminders(), stallOperator(() => 'drop')] }).start();
   const works = ['own', 'nested', 'bare', 'mismatch'].map(async (way) => {
     const { caller, a, b } = await setting.next();
     const { caller: teller } = await setting.next();
@@ -111,10 +115,11 @@ const standingOrders: Step = async (rig) => {
     const bare: Code = (ctx) => rig.codes.call(ctx, teller, transfer);
     const code = { own, nested: viaTeller, bare }[way] ?? differing;
     await plan(rig, caller, code, { everyMicros: PERIOD_MICROS });
-    await written(rig, caller, 'repeat');
+    // The first is that of the dropped period.
+    await written(rig, caller, 'repeat', 2);
     await rig.call(caller, (ctx) => ctx.reminders.cancel('r'));
     const writes = writesOf(rig, caller);
-    const paid = 30 * writes.filter(({ why }) => why === 'repeat').length;
+    const paid = 30 * (writes.filter(({ why }) => why === 'repeat').length - 1);
     const dueTimes = [...new Set(writes.flatMap(({ after }) => after?.dueMicros ?? []))];
     const givenUp = rig.events('operation.stall').filter(({ body }) => body.actor === caller.key);
     const seen = [await setting.totals(a, b), new Set(dueTimes.map((micros) => micros % PERIOD_MICROS)).size, givenUp.length];
@@ -128,7 +133,7 @@ const standingOrders: Step = async (rig) => {
   await Promise.all(works);
 };
 
-/** No actor keeps the result of a record, so the journal of a reminder must. A stale delivery leaves it, even one that is slow enough to commit. */
+/** No actor keeps the result of a record, so the journal of a reminder must. A stale delivery joins the next run. */
 const recordedOnce: Step = async (rig) => {
   await rig.start([CALLER], { ...PLAN, config: { forwardMicros: 1 } });
   const caller = cell('caller');
@@ -138,7 +143,7 @@ const recordedOnce: Step = async (rig) => {
     await ctx.record('mail', () => ++mails);
     if (++attempts === 1) throw rejection('the first attempt fails');
   });
-  await written(rig, caller, 'retry');
+  await interrupted(rig, caller);
   const { request, name, plannedBy } = (await rig.until('a delivery', () => rig.events('reminder.find')[0])).body;
   await rig.on(CALLER, ({ clock }) => {
     const call = { actor: caller, request: requestId(request), operation: ON_REMINDER, payload: null, mayRepeat: true };

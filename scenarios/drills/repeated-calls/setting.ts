@@ -1,11 +1,15 @@
 /** What the steps of `repeated-calls` share. */
 import type { Bytes, NodeId } from '../../../src/core/ports.js';
 import type { JournalEntry } from '../../../src/kelpie/repeats/journal-entries.js';
+import { stalledOperations } from '../../../src/kelpie/repeats/stalled-operations.js';
+import { actorIn, requestIn } from '../../../src/kelpie/repeats/unfinished-records.js';
+import { unfinishedPrefixes } from '../../../src/kelpie/storage/keys.js';
 import { decodeRecord } from '../../../src/kelpie/storage/sealed.js';
 import { KelpieError } from '../../../src/kelpie/values/errors.js';
 import type { ActorRef } from '../../../src/kelpie/values/ids.js';
 import type { Json } from '../../../src/kelpie/values/json.js';
 import { add, cell, type Code, read } from '../rig/cells.js';
+import type { Step } from '../rig/drill.js';
 import { MOMENT_MICROS, type NodePlan, type Rig } from '../rig/rig.js';
 import { lostResponse } from '../rig/store.js';
 
@@ -13,13 +17,24 @@ export const CALLER: NodeId = 'n1';
 export const CALLEE: NodeId = 'n2';
 export const MISMATCH = 'unknown idempotency-mismatch';
 export const REJECTED = 'error invalid-argument';
+export const INTERRUPTED = 'unknown overloaded';
 
 export const rejection = (message: string): KelpieError => new KelpieError('invalid-argument', message);
+
+export const interruption = (): KelpieError => new KelpieError('overloaded', 'the code asks for another attempt');
+
+/** The runs of one request, each with code of its own. */
+interface Runs {
+  readonly code: Code;
+  next?: Code | undefined;
+  hasRun?: boolean;
+}
 
 /** Its callers run on one node, and the counters that they call on the other. */
 export class Setting {
   readonly rig: Rig;
   readonly #plan: NodePlan;
+  readonly #runs = new Map<string, Runs>();
   #requests = 0;
 
   constructor(rig: Rig, plan: NodePlan = {}) {
@@ -43,8 +58,22 @@ export class Setting {
     return { caller, a, b };
   }
 
-  send(caller: ActorRef, code: Code): Promise<Json> {
-    return this.rig.attempt(CALLER, caller, code, { requestId: 'r' });
+  /** Makes the caller's one request run with this code. The runs that the actor begins by itself fail at once. */
+  async send(caller: ActorRef, code: Code): Promise<Json> {
+    const runs: Runs = this.#runs.get(caller.key) ?? {
+      code(ctx, place) {
+        if (runs.next === undefined) throw interruption();
+        runs.hasRun = true;
+        return runs.next(ctx, place);
+      },
+    };
+    this.#runs.set(caller.key, runs);
+    Object.assign(runs, { next: code, hasRun: false });
+    let outcome: Json;
+    do outcome = await this.rig.attempt(CALLER, caller, runs.code, { requestId: 'r' });
+    while (outcome === INTERRUPTED && runs.hasRun !== true);
+    runs.next = undefined;
+    return outcome;
   }
 
   /** What the next run knows must not depend on the memory of its node. */
@@ -67,10 +96,21 @@ export class Setting {
   }
 }
 
+/** The step, after which an operator drops the operations that it has left unfinished. */
+export const thenDropping =
+  (step: Step): Step =>
+  async (rig) => {
+    await step(rig);
+    for (const key of await rig.store.keys(unfinishedPrefixes.UNFINISHED)) {
+      const operation = { actor: actorIn(key).key, request: requestIn(key) };
+      await rig.on(CALLER, () => stalledOperations(rig.access(CALLER)).drop(operation));
+    }
+  };
+
 /** Each is set off just before a call begins, or after the last one. */
 export const INTERRUPTIONS: Readonly<Record<string, (setting: Setting) => void>> = {
   'an error': () => {
-    throw new KelpieError('overloaded', 'the code asks for another attempt');
+    throw interruption();
   },
   'a kill of the caller': (setting) => {
     const { rig } = setting;
@@ -96,14 +136,16 @@ const decodeEntry = (stored: Bytes = new Uint8Array()): JournalEntry =>
 
 /** Those of the one journal under this prefix. */
 export async function storedEntries({ store }: Rig, prefix: string): Promise<readonly JournalEntry[]> {
-  const keys = (await store.keys(prefix)).filter((key) => key.includes(0));
+  // The argument and the receipts follow the entries.
+  const keys = (await store.keys(prefix)).filter((key) => key.includes(0) && key[key.indexOf(0) + 1] === 0);
   return Promise.all(keys.map(async (key) => decodeEntry(await store.get(key))));
 }
 
-export function thenFailing(first: Code): Code {
+/** The operation stays unfinished, unless `error` makes a rejection. */
+export function thenFailing(first: Code, error: (message: string) => KelpieError = interruption): Code {
   return async (ctx, place) => {
     await first(ctx, place);
-    throw rejection('the run fails after its calls');
+    throw error('the run fails after its calls');
   };
 }
 

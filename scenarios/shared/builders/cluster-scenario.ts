@@ -32,7 +32,7 @@ import { KELPIE_MEANS } from './kelpie-means.js';
 import { auditMemory } from './node-memory.js';
 import { isProgramOperation, type ProgramOperation } from '../programs/operations.js';
 import { replaceOrdinaryInputs } from '../programs/plain-inputs.js';
-import { ownProgram, programActors } from '../programs/program-actors.js';
+import { ownProgram, programActors, programOperator } from '../programs/program-actors.js';
 import { ProgramClient } from '../programs/program-client.js';
 import { SandboxClient } from '../workloads/sandbox-client.js';
 import { sandboxNode } from './sandbox-scenario.js';
@@ -117,7 +117,7 @@ export const CLUSTER: Omit<Scenario<KelpieParts>, 'id' | 'summary'> = {
         new Membership({ seeds: serverIds(stage.workload) }),
         new Migrations(),
         ...(alarms.length > 0 || hasPrograms ? [new Reminders()] : []),
-        ...(hasPrograms ? [ownProgram(stage.hosts)] : []),
+        ...(hasPrograms ? [ownProgram(stage.hosts), programOperator()] : []),
         ...agents.services,
         ...sandboxes,
       ],

@@ -60,10 +60,18 @@ const CONDITIONS = { failed: 'isError(held.at(-1))', succeeded: '!isError(held.a
 const throwCode = (what: string): string =>
   `throw ${{ string: "'a string'", error: 'new TypeError()' }[what] ?? `new KelpieError('${what}')`}`;
 
-function recordCode({ name, value, micros, throws, runs }: Extract<Step, { readonly do: 'record' }>): string {
+const MISUSES = {
+  kv: "ctx.kv.set('a', 'from a record')",
+  reminders: "ctx.reminders.cancel('r1')",
+  call: "ctx.call(ctx.self, 'echo', null)",
+} as const;
+
+function recordCode({ name, value, micros, throws, runs, hasInput, misuses }: Extract<Step, { readonly do: 'record' }>): string {
   const sleeps = micros === undefined ? '' : `await sleep(${micros / 1_000}); `;
   const fails = throws === undefined ? '' : `${runs === undefined ? '' : `if (earlierRuns < ${runs}) `}${throwCode(throws)}; `;
-  return `ctx.record('${name}', async () => { ${sleeps}${fails}return [newName(), ${valueCode(value)}]; })`;
+  const given = hasInput === true ? `${valueCode(value)}, async (input, key)` : 'async ()';
+  const misuse = misuses === undefined ? '' : `try { await ${MISUSES[misuses]}; } catch {} `;
+  return `ctx.record('${name}', ${given} => { ${misuse}${sleeps}${fails}return [newName(), ${valueCode(value)}]; })`;
 }
 
 /** The expression of a step, without the steps inside it. */
@@ -138,7 +146,8 @@ const calledBlock = ({ actor, operation, steps }: Call): readonly string[] => (o
 function headOf(step: Step): string {
   const loop = step.times === undefined ? '' : `for (let pass = 0; pass < ${step.times}; pass++) `;
   const runs = step.do === 'throw' && step.runs !== undefined ? `if (earlierRuns < ${step.runs}) ` : '';
-  return `${loop}${step.when === undefined ? '' : `if (${CONDITIONS[step.when]}) `}${runs}`;
+  const cache = step.cached === undefined ? '' : `if (earlierRuns % 2 === ${step.cached === 'odd' ? 0 : 1}) `;
+  return `${loop}${cache}${step.when === undefined ? '' : `if (${CONDITIONS[step.when]}) `}${runs}`;
 }
 
 /** Keys and names end with the pass of their loop, and `held` has what calls, records, joins and sources have given. */
@@ -153,7 +162,7 @@ function withVariables(step: Step): string {
 function statement(step: Step): readonly string[] {
   const code = withVariables(step);
   const awaited = {
-    never: `void ${code};`,
+    never: step.do === 'call' && step.ignores !== true ? `void ${code}.catch(() => {});` : `void ${code};`,
     'at-end': `awaitedAtTheEnd.push(${code});`,
     now: `${IS_ASYNC.test(step.do) ? 'await ' : ''}${code};`,
   };

@@ -1,6 +1,6 @@
 /** Runs a generated program as the code of an actor, through the public API, and reports what each step observes. */
 import { firstIdOf, isHeld, resolved, unrolled } from '../../../invariants/programs/flow.js';
-import { CORRUPTED, initialState, listed, type ModelReminder, type State } from '../../../invariants/programs/model.js';
+import { CORRUPTED, initialState, listed, type ModelReminder, STALLED, type State } from '../../../invariants/programs/model.js';
 import type { Action, Program, Step } from '../../../invariants/programs/program.js';
 import type { Entry } from '../../../invariants/programs/program-events.js';
 import { asJson, build, digestOf, observed, shown, SKIPPED, STARTED, thrown } from '../../../invariants/programs/values.js';
@@ -61,7 +61,9 @@ export class ProgramRun {
   readonly #oldResult: unknown;
   readonly #open: Promise<unknown>[] = [];
   readonly #ended: string[] = [];
-  #calls = 0;
+  /** How often it has made each call. */
+  readonly #calls = new Map<string, number>();
+  #parallelCalls = 0;
   /** The error `corrupted` of a step that is not awaited. It fails the run, since the model cannot see that such a step has failed. */
   #damage: KelpieError | undefined;
   /** The state, as the run has last taken it from `ctx`. */
@@ -135,7 +137,7 @@ export class ProgramRun {
   }
 
   #callInParallel(step: Step): Promise<unknown> {
-    const number = this.#calls;
+    const number = this.#parallelCalls++;
     const ends = (seen: string): unknown => this.#ended.push(`${number}: ${seen}`);
     return this.#perform(step).then(
       (result) => ends(shown(result)),
@@ -165,7 +167,7 @@ export class ProgramRun {
   }
 
   #reportStep(step: Step, seen: string): void {
-    if (isHeld(step) && seen !== SKIPPED) this.#held.push(seen);
+    if (isHeld(step) && seen !== SKIPPED && step.cached === undefined) this.#held.push(seen);
     report(this.#instance.platform.tracer, { type: 'program.step', actor: this.#actor, run: this.#name, code: stepCode(step), seen });
   }
 
@@ -217,8 +219,11 @@ export class ProgramRun {
       }
       case 'reminders.cancel':
         return ctx.reminders.cancel(step.name);
-      case 'reminders.list':
-        return (await ctx.reminders.list()).filter(({ isStalled }) => !isStalled).map(listedReminder);
+      case 'reminders.list': {
+        const reminders = await ctx.reminders.list();
+        if (reminders.some(({ isStalled }) => isStalled)) throw errorOf(STALLED);
+        return reminders.map(listedReminder);
+      }
       default:
         return this.#performOther(step);
     }
@@ -232,15 +237,15 @@ export class ProgramRun {
         const call: Api['call'] = (target, operation, payload, { deadlineMicros } = {}) =>
           ctx.call(target, operation, payload, deadlineMicros === undefined ? undefined : { timeoutMicros: deadlineMicros });
         if (step.awaits === undefined) this.#waits(null);
-        const number = this.#calls++;
-        const name = digestOf([this.#purpose, number, step.actor, step.operation, step.steps, step.argument]);
+        const content = digestOf([step.actor, step.operation, step.steps, step.argument, step.cached ?? null]);
+        this.#calls.set(content, (this.#calls.get(content) ?? 0) + 1);
+        const name = digestOf([this.#purpose, content, this.#calls.get(content)]);
         const sender = { api: { actor: ctx.actor, call }, tracer: platform.tracer, send: world.nextName('s'), by: this.#name };
         return sendCall({ ...sender, name }, step);
       }
       case 'join':
         return this.#join();
       case 'record':
-        this.#calls++;
         if (step.awaits === undefined) this.#waits(null);
         return record(step, ctx, { platform, world, run: this.#name, repeats: this.#repeats });
       case 'take':

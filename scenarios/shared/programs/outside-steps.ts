@@ -56,18 +56,34 @@ export function take(source: Source, ctx: AnyContext, { failures, repeats }: Rea
   }
 }
 
+async function misuse(ctx: AnyContext, what: 'kv' | 'reminders' | 'call'): Promise<unknown> {
+  if (what === 'kv') return ctx.kv.set('a', 'from a record');
+  return what === 'reminders' ? ctx.reminders.cancel('r1') : ctx.call(ctx.self, 'echo', null);
+}
+
 /** Each execution of the function has a result of its own, so a second one shows. */
 export async function record(step: Extract<Step, { readonly do: 'record' }>, ctx: AnyContext, recorder: Recorder): Promise<unknown> {
   const { platform, world, run, repeats } = recorder;
   const about = { actor: ctx.self.key, run };
   const throws = repeats < (step.runs ?? Number.POSITIVE_INFINITY) ? step.throws : undefined;
-  const work = async (): Promise<unknown> => {
+  const input = step.hasInput === true ? shown(build(step.value)) : undefined;
+  const work = async (_?: string, key?: string): Promise<unknown> => {
     const result = [world.nextName('w'), build(step.value)];
     const code = throws === undefined || ERROR_CODES.includes(throws) ? throws : 'actor-error';
-    const failure = code ?? (result[1] instanceof Map ? 'invalid-argument' : undefined);
+    const failure = step.misuses !== undefined ? 'invalid-argument' : (code ?? (result[1] instanceof Map ? 'invalid-argument' : undefined));
     const seen = failure === undefined ? shown(result) : thrown(failure);
-    const details = throws === undefined ? { returns: true as const } : causeOf(KelpieError.from(errorOf(throws)));
-    report(platform.tracer, { type: 'program.work', ...about, seen, unsure: failure !== undefined, micros: step.micros ?? 0, ...details });
+    const details =
+      throws === undefined || step.misuses !== undefined ? { returns: true as const } : causeOf(KelpieError.from(errorOf(throws)));
+    report(platform.tracer, {
+      type: 'program.work',
+      ...about,
+      seen,
+      unsure: failure !== undefined,
+      micros: step.micros ?? 0,
+      ...details,
+      ...(key !== undefined && { key }),
+    });
+    if (step.misuses !== undefined) await misuse(ctx, step.misuses).catch(() => undefined);
     // A repeat does not run the function, so this value must not take the place of one that the program takes.
     ctx.random.int(1_000);
     PLAIN_INPUTS['Math.random']();
@@ -78,9 +94,9 @@ export async function record(step: Extract<Step, { readonly do: 'record' }>, ctx
   const ends = (seen: string, unsure: boolean, details = {}): void => {
     if (!ctx.signal.aborted) report(platform.tracer, { type: 'program.recorded', ...about, seen, unsure, ...details });
   };
-  report(platform.tracer, { type: 'program.record', ...about, name: step.name });
+  report(platform.tracer, { type: 'program.record', ...about, name: step.name, ...(input !== undefined && { input }) });
   try {
-    const result = await ctx.record(step.name, work);
+    const result = await (input === undefined ? ctx.record(step.name, work) : ctx.record(step.name, input, work));
     ends(shown(result), false);
     return result;
   } catch (error) {

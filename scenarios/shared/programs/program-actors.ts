@@ -1,6 +1,6 @@
 /** The types of generated actors. They are written with `defineActor`, as a user's would be, and differ in their schemas and hooks. */
 import { checkedState, initialState, migrated, type State } from '../../../invariants/programs/model.js';
-import { ACTOR_TYPES, type ActorTypeName, type Program, REMINDER_FAILURES_MAX } from '../../../invariants/programs/program.js';
+import { ACTOR_TYPES, type ActorTypeName, type Program, REMINDER_FAILURES_MAX, typeOf } from '../../../invariants/programs/program.js';
 import { shown } from '../../../invariants/programs/values.js';
 import type { Hosts } from '../../../src/core/hosts.js';
 import type { Micros, Platform } from '../../../src/core/ports.js';
@@ -9,6 +9,7 @@ import { defineActor, operation } from '../../../src/kelpie/actor/define-actor.j
 import type { ActorRef } from '../../../src/kelpie/values/ids.js';
 import type { NodeService } from '../../../src/kelpie/node-service.js';
 import type { Schema } from '../../../src/kelpie/actor/schema.js';
+import { stallOperator } from '../operators/stall-operator.js';
 import { type Instance, listedReminder, type ProgramContext, ProgramRun } from './interpreter.js';
 import { outsideWorldOf } from './outside-world.js';
 import { report } from './send.js';
@@ -54,10 +55,10 @@ function hooksOf(instance: Instance, actor: string): object {
     onActivate: hook('onActivate'),
     onDeactivate: hook('onDeactivate'),
     async onReminder(ctx: ProgramContext, reminder: Reminder) {
-      const { name, dueMicros, failures, payload } = reminder;
+      const { name, dueMicros, failures, error, payload } = reminder;
       const steps = failures >= REMINDER_FAILURES_MAX ? [] : ((payload as Partial<RunArgument> | null)?.steps ?? []);
       await new ProgramRun(instance, ctx, { given: reminder, failures }).run(
-        { is: 'onReminder', name, dueMicros, reminder: shown(listedReminder(reminder)) },
+        { is: 'onReminder', name, dueMicros, reminder: shown(listedReminder(reminder)), failures, error: error?.split(':')[0] ?? null },
         steps,
       );
     },
@@ -109,6 +110,13 @@ export function programActors(platform: Platform, hosts: Hosts, nodeVersion?: nu
   }
   return ACTOR_TYPES.map((name) => new ProgramType(name));
 }
+
+/** Many generated operations can only fail after their effects. The operator drops them, sometimes after a retry. */
+export const programOperator = (): NodeService =>
+  stallOperator(({ actor }, { runtime }) => {
+    if (!ACTOR_TYPES.includes(typeOf(actor))) return undefined;
+    return runtime.platform.random.chance(1, 4) ? 'retry' : 'drop';
+  });
 
 /** Lets clients make calls from the program of a node. */
 export const ownProgram = (hosts: Hosts): NodeService => ({

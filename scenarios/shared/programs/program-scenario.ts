@@ -13,7 +13,7 @@ import { optionsForBulk } from './bulk-operations.js';
 import { drawProgramOperations, type FeatureChoice } from './generate.js';
 import { PROGRAM_OPERATION_KINDS } from './operation-kinds.js';
 import { isProgramOperation, type ProgramOperation } from './operations.js';
-import { ownProgram, programActors } from './program-actors.js';
+import { ownProgram, programActors, programOperator } from './program-actors.js';
 import { ProgramClient } from './program-client.js';
 import { measureAfterRollout, measureBeforeRollout, versionedMeter } from '../fitness/upgrade-probe.js';
 import { drawProgramRollout, nodeVersion } from './rollouts.js';
@@ -53,7 +53,7 @@ export function programScenario({ features = {}, knobs, mainFaults = {}, network
       return {
         inputScope: replaceOrdinaryInputs(),
         actors: [...programActors(platform, stage.hosts, version), ...meters],
-        services: [new Migrations(), new Reminders(), ownProgram(stage.hosts)],
+        services: [new Migrations(), new Reminders(), ownProgram(stage.hosts), programOperator()],
       };
     },
     openClient: (context, stage) => Object.assign(new ProgramClient(context, stage.hosts), { context, stage }),

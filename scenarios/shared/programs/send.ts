@@ -36,7 +36,7 @@ export interface Sender {
 /** Resolves with the result, or rejects with the call's error. With `scribbles`, it changes its argument and the result that it got. */
 export async function sendCall(
   { api, tracer, send, by, name: own }: Sender,
-  given: Call & { readonly scribbles?: true },
+  given: Call & { readonly scribbles?: true; readonly ignores?: true },
 ): Promise<unknown> {
   const { actor, operation, steps, argument, typed, deadlineMicros, requestId, scribbles } = given;
   const options = { ...(deadlineMicros === undefined ? {} : { deadlineMicros }), ...(requestId === undefined ? {} : { requestId }) };
@@ -51,7 +51,8 @@ export async function sendCall(
     const proxy = api.actor(target.namespace as never, target.id) as Untyped;
     const response = typed === true ? proxy[operation]?.(payload, options) : api.call(target, operation, payload, options);
     if (scribbles === true) scribble(payload);
-    const result = await response;
+    // The method of plain promises does not count as a use of this one.
+    const result = await (given.ignores === true ? Promise.prototype.then.call(response) : response);
     report(tracer, { type: 'program.receive', actor, send, seen: shown(result), unsure: false });
     if (scribbles !== true || result === undefined) return result;
     const copy = asJson(result);
@@ -59,7 +60,14 @@ export async function sendCall(
     return copy;
   } catch (error) {
     if (!(error instanceof KelpieError)) throw error;
-    report(tracer, { type: 'program.receive', actor, send, seen: thrown(error.code), unsure: error.unsure });
+    report(tracer, {
+      type: 'program.receive',
+      actor,
+      send,
+      seen: thrown(error.code),
+      unsure: error.unsure,
+      ...(error.blocked && { blocked: true }),
+    });
     throw error;
   }
 }

@@ -52,6 +52,8 @@ class WorkflowGenerator {
       () => [this.#take(), ...fallible({ ...this.#call(), uses: random.between(1, 3) })],
       () => [this.#take(), { ...(random.chance(1, 3) ? this.#record() : this.#call()), when: 'odd', catches: true }],
       () => [this.#take(), this.#store()],
+      () => [this.#cachedRead(), this.#take(), ...fallible({ ...this.#call(), uses: 1 })],
+      () => [this.#take(), ...fallible({ ...this.#record(), hasInput: true, uses: 1 })],
       () => [...this.#parallelCalls(), { do: 'join' }, { ...this.#call(), uses: 1 }],
     ])();
   }
@@ -79,6 +81,24 @@ class WorkflowGenerator {
     return [record, { do: 'sleep', micros: 100_000 }, this.failure()];
   }
 
+  /** Nothing looks at its outcome, so an error is that of the run. */
+  ignoredCall(): Program {
+    return this.#random.chance(1, 6) ? [{ ...this.#call(), awaits: 'never', ignores: true }] : [];
+  }
+
+  #cachedRead(): Step {
+    const cached = this.#random.pick(['even', 'odd'] as const);
+    return {
+      do: 'call',
+      actor: this.#parts.anyActor(),
+      operation: 'run',
+      argument: null,
+      steps: [{ do: 'kv.get', key: 'a' }],
+      cached,
+      catches: true,
+    };
+  }
+
   #compensation(): Step {
     return { ...this.#call(), when: this.#random.pick(['failed', 'failed', 'succeeded'] as const) };
   }
@@ -101,7 +121,7 @@ class WorkflowGenerator {
     return this.#random.pick<Value>([null, { list: [1] }, { list: [1] }, { $long: LONG_CHARACTERS, of: 'long ' }]);
   }
 
-  #record(): Step {
+  #record(): Extract<Step, { readonly do: 'record' }> {
     const random = this.#random;
     const throws = random.pick([...REJECTIONS, 'error', 'overloaded']);
     return {
@@ -110,6 +130,8 @@ class WorkflowGenerator {
       value: random.chance(1, 8) ? { $js: 'map' } : this.#result(),
       ...(random.chance(1, 2) ? { micros: this.#parts.sometimes('slow', 3) ? 3 * SECOND : 20_000 } : {}),
       ...(random.chance(1, 3) ? { throws, ...(random.chance(1, 4) ? {} : { runs: random.between(1, 2) }) } : {}),
+      ...(random.chance(1, 3) ? { hasInput: true } : {}),
+      ...(random.chance(1, 16) ? { misuses: random.pick(['kv', 'reminders', 'call'] as const) } : {}),
       ...(this.#parts.sometimes('scribbles', 2) ? { scribbles: true } : {}),
     };
   }
@@ -140,5 +162,5 @@ export function drawWorkflow(random: Random, parts: WorkflowParts, depth: number
   const generator = new WorkflowGenerator(random, parts, depth);
   const stages = Array.from({ length: random.between(1, STAGES_MAX - depth) }, () => generator.stage());
   if (random.chance(3, 4)) stages.splice(random.chance(1, 2) ? stages.length : random.between(1, stages.length), 0, [generator.failure()]);
-  return [...generator.earlyReturn(), ...stages.flat(), ...generator.outlivedRecord()];
+  return [...generator.earlyReturn(), ...stages.flat(), ...generator.ignoredCall(), ...generator.outlivedRecord()];
 }
