@@ -68,7 +68,9 @@ export function withForcedRuns(tracer: Tracer): Tracer {
     if (event.type === 'invoke.start' && restarting.delete(event.actor)) describeEvent(event, REPETITION);
     if (event.type !== 'rollback' || event.reason !== FORCED) return;
     restarting.add(event.actor);
-    describeEvent(event, { sentence: () => `repeats the operation of ${event.actor} as after a crash, with all its work outside of ctx.record` });
+    describeEvent(event, {
+      sentence: () => `repeats the operation of ${event.actor} as after a crash, with all its work outside of ctx.record`,
+    });
   };
   return {
     count: (...given) => tracer.count(...given),

@@ -191,7 +191,10 @@ const processListeners: Section = {
   locate: () => globalObject('process'),
   entries: (target) =>
     ['on', 'addListener', 'prependListener'].map((key) => {
-      const rule: Rule = { ...provided('a listener of the process'), passes: ([event]) => !/^(?:SIG|exit$|beforeExit$)/.test(String(event)) };
+      const rule: Rule = {
+        ...provided('a listener of the process'),
+        passes: ([event]) => !/^(?:SIG|exit$|beforeExit$)/.test(String(event)),
+      };
       const guarded = (value: unknown): PropertyDescriptor => ({
         value: standIn(value as Callable, rule),
         writable: true,
