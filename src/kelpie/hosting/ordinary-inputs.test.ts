@@ -86,7 +86,11 @@ test('a run decides when the timers of its code fire, and they fire as its code'
   const seen = [];
   const { timers, value } = timersOf(() => [setTimeout((given) => seen.push([given, Date.now()]), 1.5, 'given'), sleep(1, 'slept')]);
   await sleep(20);
-  expect([seen, await Promise.race([value[1], 'waits']), timers.map(({ delayMs }) => delayMs)]).toEqual([[], 'waits', [1, 1]]);
+  expect([seen, await Promise.race([value[1], Promise.resolve('waits')]), timers.map(({ delayMs }) => delayMs)]).toEqual([
+    [],
+    'waits',
+    [1, 1],
+  ]);
   for (const timer of timers) timer.fire();
   expect([seen, await value[1]]).toEqual([[['given', FIXED['Date.now']]], 'slept']);
 });

@@ -34,6 +34,16 @@ test.each([
   expect(values(2, (inputs, number) => void (reads && inputs.pass(number)))).toEqual(first);
 });
 
+test('a repeat that makes a read gets the time for an effect that a run without the read has added', () => {
+  const entries = [
+    { mayHaveEffect: false, inputs: '[["Date.now",9]]' },
+    { mayHaveEffect: true, isExtra: true },
+  ];
+  const inputs = new RunInputs(new RealRandom(), { entries }, 2);
+  inputs.pass(0);
+  expect(inputs.next('Date.now', () => 1)).toBe(9);
+});
+
 test('no value comes twice, in one run, its forks, or two runs', () => {
   const values = [run(), run()].flatMap(({ random }) =>
     [random, random, random.fork('a'), random.fork('a')].map((one) => one.bytes(40).join()),
