@@ -32,17 +32,25 @@ const STORE_FAILURES: ReadonlySet<string> = new Set(['transaction-conflict', 'st
 /** In a rollout, clients keep calling nodes that are down, and wait for their timeout. */
 const ALLOWED: readonly Cause[] = [...DISTURBANCES, 'rollout'];
 
+interface RunTime {
+  until: Micros;
+  readonly limitAt: Micros;
+  hasLeftSteps?: boolean;
+}
+
 interface ActorTime {
   /** The calls that wait for it, by name. */
   readonly calls: Map<string, { readonly event: TraceEvent; readonly sentAt: Micros; readonly deadlineAt: Micros }>;
   /** Until when each run explains the time, and when it must have been given up. */
-  readonly runs: Map<string, { until: Micros; readonly limitAt: Micros; hasLeftSteps?: boolean }>;
+  readonly runs: Map<string, RunTime>;
   /** Until when its last progress does. */
   until: Micros;
   progress: number;
   /** The calls of a repeat are sent only when the records of earlier runs have ended. */
   recordsUntil?: Micros;
   isCalledByRepeat?: boolean;
+  /** The run whose code has ended, until its task does. */
+  ended?: RunTime | undefined;
   /** For each node, the end of the last owner that it has missed. */
   readonly losses: Map<NodeId, TraceEvent>;
   /** The nodes that could not release it. */
@@ -153,6 +161,7 @@ class CallsTakeTheirTimeChecker implements Checker {
       case 'program.receive':
         return void time.calls.delete(body.send);
       case 'program.begin':
+        time.ended = undefined;
         if (body.repeats !== undefined) this.#repeats.set(body.run, time);
         time.runs.set(body.run, { until: 0, limitAt: event.at + invocationMicros + drainMicros });
         return progress();
@@ -169,7 +178,12 @@ class CallsTakeTheirTimeChecker implements Checker {
         if (body.type === 'program.step' && body.seen === 'started') time.until = Math.max(time.until, run?.until ?? 0);
         if (run !== undefined) run.hasLeftSteps ||= body.type === 'program.step' && body.seen === 'started';
         if (run !== undefined) run.until = body.type === 'program.end' && run.hasLeftSteps === true ? run.limitAt : 0;
+        if (body.type === 'program.end') time.ended = run;
         return progress();
+      case 'call.start':
+        // Before it ends, a repeat asks whether an open call that it has left out has had an effect.
+        if (time.ended !== undefined) Object.assign(time.ended, { hasLeftSteps: true, until: time.ended.limitAt });
+        return;
       case 'invoke.start': {
         const knowsTimeAt = this.#truth.untilMicros(['start'], event.node) + KNOWING_THE_TIME_MICROS;
         return body.operation === 'onReminder' && knowsTimeAt > event.at ? progress(knowsTimeAt - event.at) : undefined;
@@ -182,6 +196,7 @@ class CallsTakeTheirTimeChecker implements Checker {
       case 'request.duplicate':
         return body.how === 'stored' ? progress() : undefined;
       case 'invoke.end':
+        time.ended = undefined;
         for (const one of time.runs.values()) if (one.hasLeftSteps === true && body.codeRuns !== true) one.until = 0;
         return STORE_FAILURES.has(body.outcome) ? undefined : progress(body.outcome === 'ok' ? 0 : PAUSE_MICROS);
       case 'forward': {
@@ -244,6 +259,7 @@ export const callsTakeTheirTime: Invariant<AnyBody> = {
       'invoke.start',
       'invoke.end',
     ] as const),
+    'call.start',
     'forward',
     'kv.read',
     'rollback',

@@ -1,5 +1,5 @@
 /** The operator who looks after the list of stalled operations. Without one, an operation that can only fail would keep its actor for ever. */
-import type { Micros, Timer } from '../../../src/core/ports.js';
+import type { Micros } from '../../../src/core/ports.js';
 import { SECOND } from '../../../src/core/time.js';
 import type { NodeAccess, NodeService } from '../../../src/kelpie/node-service.js';
 import { stalledOperations } from '../../../src/kelpie/repeats/stalled-operations.js';
@@ -10,7 +10,6 @@ const PAUSE_MICROS: Micros = 3 * SECOND;
 
 /** @param decide undefined leaves the operation alone. */
 export function stallOperator(decide: (operation: StalledOperation, access: NodeAccess) => 'retry' | 'drop' | undefined): NodeService {
-  let timer: Timer | undefined;
   let isStopped = false;
   const look = async (access: NodeAccess): Promise<void> => {
     // An idle node makes no request, which checks of quiet clusters would see.
@@ -22,20 +21,17 @@ export function stallOperator(decide: (operation: StalledOperation, access: Node
     };
     await Promise.all((await stalled.list()).map(act));
   };
-  const lookLater = (access: NodeAccess): void => {
-    if (isStopped) return;
-    timer = access.runtime.platform.clock.after(PAUSE_MICROS, () => {
-      void look(access)
-        .catch((error: unknown) => {
-          // The operator of another node may have been quicker.
-          if (!(error instanceof KelpieError)) throw error;
-        })
-        .then(() => lookLater(access));
-    });
+  const watch = async (access: NodeAccess): Promise<void> => {
+    for (;;) {
+      // Not a timer, which would count as one that the node holds.
+      await access.runtime.platform.clock.sleep(PAUSE_MICROS);
+      if (isStopped) return;
+      await look(access).catch((error: unknown) => {
+        // The operator of another node may have been quicker.
+        if (!(error instanceof KelpieError)) throw error;
+      });
+    }
   };
-  const stop = (): void => {
-    isStopped = true;
-    timer?.cancel();
-  };
-  return { name: 'stall-operator', start: lookLater, drain: async () => stop(), stop };
+  const stop = (): void => void (isStopped = true);
+  return { name: 'stall-operator', start: (access) => void watch(access), drain: async () => stop(), stop };
 }
