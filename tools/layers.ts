@@ -71,7 +71,7 @@ export const LAYERS: readonly Layer[] = [
   { path: RACES, imports: [TEXT, WIRE, SIM, SIMULATION, REAL, NODE, SERVERS] },
   { path: KELPIE_EVENTS, imports: [], isPure: true },
   { path: KELPIE, imports: [KELPIE_EVENTS], isPure: true },
-  { path: ORDINARY_INPUTS, imports: [KELPIE] },
+  { path: ORDINARY_INPUTS, alsoHas: ['src/kelpie/hosting/ordinary-timers.ts'], imports: [KELPIE] },
   { path: 'src/kelpie/hosting/', imports: [KELPIE, ORDINARY_INPUTS, TEXT, REAL] },
   // Above all of `src/`, which can therefore import no fault.
   { path: FAULTS, imports: ['src/sim/random.ts'], isPure: true },

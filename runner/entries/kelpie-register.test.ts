@@ -5,5 +5,5 @@ test('what a module keeps after the registration is repeated, and Date stays the
   await import('./kelpie-register.js');
   const kept = { Date, now: Date.now };
   const inputScope = replaceOrdinaryInputs();
-  expect([inputScope.run(() => 5, kept.now), kept.Date === Date, new Date().constructor === kept.Date]).toEqual([5, true, true]);
+  expect([inputScope.run({ input: () => 5 }, kept.now), kept.Date === Date, new Date().constructor === kept.Date]).toEqual([5, true, true]);
 });

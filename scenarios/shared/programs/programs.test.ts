@@ -107,7 +107,7 @@ The case as code:
   client.call(actorRef('plain', 'a'), 'run', null, { requestId: "x" });
     plain:a runs {
       try { await ctx.kv.get("k"); } catch {}
-      void ctx.actor('bare', 'a').run(1);
+      void ctx.actor('bare', 'a').run(1).catch(() => {});
         bare:a runs {
           throw new TypeError();
         }
