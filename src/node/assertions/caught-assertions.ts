@@ -23,15 +23,15 @@ const expected = new WeakSet<object>();
 export function watchAssertionClass(errorClass: ErrorClass): void {
   if (watched.has(errorClass)) return;
   watched.add(errorClass);
-  const base = new Proxy(Object.getPrototypeOf(errorClass) as ErrorClass, {
-    construct(target, args, newTarget) {
-      const error = Reflect.construct(target, args, newTarget) as Error;
+  // Not a proxy of `Error`: it would count as a second built-in object, and keep what one process has changed there.
+  class Watched extends (Object.getPrototypeOf(errorClass) as new (...args: unknown[]) => Error) {
+    constructor(...args: unknown[]) {
+      super(...args);
       const run = running() && currentRun();
-      if (run !== undefined) listeners.get(run)?.(error, errorClass === AssertionError);
-      return error;
-    },
-  });
-  Object.setPrototypeOf(errorClass, base);
+      if (run !== undefined) listeners.get(run)?.(this, errorClass === AssertionError);
+    }
+  }
+  Object.setPrototypeOf(errorClass, Watched);
 }
 
 export function expectError(error: unknown): void {
