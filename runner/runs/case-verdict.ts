@@ -5,10 +5,13 @@ import type { Case, Run } from '../../src/core/run.js';
 import { hostsOf } from '../../src/core/scenario-mode.js';
 import { placeOf } from '../../src/node/places/place.js';
 import type { Expected } from '../cases/expected.js';
+import { FORMER_SPELLING } from '../stored/accepted.js';
 import type { Horizon, Moment } from './horizon.js';
 import { haveLikeSignatures, signatureOf } from './signature.js';
 
 export interface CaseVerdict extends Expected {
+  /** Its identity under `FORMER_SPELLING`, which a stored case may have, if that is another one. */
+  readonly formerIdentity?: string;
   readonly events: number;
   /** Digest of the effects, see `EffectsHash`. Empty if the run did not complete. */
   readonly effects: string;
@@ -38,7 +41,7 @@ export const expectedOf = ({ verdict, invariant, identity, signature, traceHash 
   traceHash,
 });
 
-type FailedRun = Pick<Run, 'verdict' | 'violations' | 'reason' | 'thrown'> & Partial<Pick<Run, 'case'>>;
+type FailedRun = Pick<Run, 'verdict' | 'violations' | 'reason' | 'thrown'> & Partial<Pick<Run, 'case' | 'otherHosts'>>;
 type Judged = FailedRun & Pick<Run, 'traceHash' | 'events'> & Partial<Moment>;
 
 export function verdictOf(run: Judged, effects = ''): CaseVerdict {
@@ -46,10 +49,12 @@ export function verdictOf(run: Judged, effects = ''): CaseVerdict {
   const end = traceEvents === 0 ? {} : { end: { simMicros, traceEvents } };
   const invariant = violations[0]?.invariant ?? null;
   const calls = run.case?.calls;
+  const [identity, formerIdentity] = [identityOf(run), identityOf(run, FORMER_SPELLING)];
   return {
     verdict,
     invariant,
-    identity: identityOf(run),
+    identity,
+    ...(formerIdentity !== undefined && formerIdentity !== identity && { formerIdentity }),
     signature: signatureOf(run),
     traceHash,
     events,
@@ -86,15 +91,21 @@ const UNNAMED: readonly string[] = ['assert', 'crash', 'unknown'];
 export function identityOf(run: FailedRun, spelling?: Spelling): string | undefined {
   const check = failedCheckOf(run);
   if (run.verdict === 'pass' || (UNNAMED.includes(check.invariant) && (check.place ?? check.finding) === undefined)) return undefined;
-  return checkIdentity(check, run.case === undefined ? [] : hostsOf(run.case), spelling);
+  return checkIdentity(
+    check,
+    run.case === undefined ? [] : hostsOf(run.case),
+    spelling,
+    spelling === FORMER_SPELLING ? [] : run.otherHosts,
+  );
 }
 
-type Failure = Pick<CaseVerdict, 'verdict' | 'invariant' | 'identity' | 'signature'>;
+type Failure = Pick<CaseVerdict, 'verdict' | 'invariant' | 'identity' | 'formerIdentity' | 'signature'>;
 
 /** The one comparison of failures, for the needs of groups, shrinking, explanations and `replay`. */
 export function failsAlike(one: Failure, other: Failure): boolean {
   if (one.verdict === 'pass' || one.verdict !== other.verdict) return false;
-  if (one.identity !== undefined && other.identity !== undefined) return one.identity === other.identity;
+  if (one.identity !== undefined && other.identity !== undefined)
+    return one.identity === other.identity || one.identity === other.formerIdentity || one.formerIdentity === other.identity;
   const check = one.invariant ?? one.verdict;
   return one.invariant === other.invariant && (!UNNAMED.includes(check) || haveLikeSignatures(check, one.signature, other.signature));
 }

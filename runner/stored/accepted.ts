@@ -1,7 +1,7 @@
 /** Accepted ids are digests, so no reader can convert one. A report pairs one that accepts nothing with the failures that it may have named. */
 import { type Spelling, WORD } from '../../src/core/message-form.js';
 
-/** Up to 0.11.0, ids ignored marks and single letters of every script. So one id could fit several failures in Hindi or Chinese. */
+/** Up to 0.11.0, ids ignored marks and single letters of every script. So one id could fit several failures in Hindi or Chinese. Names of clients counted. */
 export const FORMER_SPELLING: Spelling = { word: WORD, letter: /^\p{L}$/u };
 /** Only a message with one of these can have had another id. */
 export const OTHER_SPELLING = /[\p{Lo}\p{M}]/u;

@@ -30,8 +30,16 @@ const identityWith = ({ invariant, finding, place }: FailedCheck, hosts: readonl
 export const placeIdentity = (check: FailedCheck, hosts: readonly string[], spelling = ANY_SCRIPT): string =>
   identityWith(check, hosts, check.place?.isVague === true ? formOf(check, hosts, spelling) : []);
 
-/** One place may stand for many checks, as in a loop. So the words of a message count, except those that are constant in its code. */
-export function checkIdentity(check: FailedCheck, hosts: readonly string[], spelling = ANY_SCRIPT): string {
+/**
+ * One place may stand for many checks, as in a loop. So the words of a message count, except those that are constant in its code.
+ * @param otherHosts see `Run.otherHosts`.
+ */
+export function checkIdentity(
+  check: FailedCheck,
+  hosts: readonly string[],
+  spelling = ANY_SCRIPT,
+  otherHosts: readonly string[] = [],
+): string {
   const wording = check.place?.wording;
   if (wording === undefined) return placeIdentity(check, hosts, spelling);
   // An uncaught error has its host and its name before its message.
@@ -40,7 +48,7 @@ export function checkIdentity(check: FailedCheck, hosts: readonly string[], spel
   return identityWith(
     check,
     hosts,
-    formOf(check, hosts, spelling).filter((word) => !constant.has(word)),
+    formOf(check, [...hosts, ...otherHosts], spelling).filter((word) => !constant.has(word)),
   );
 }
 

@@ -382,6 +382,8 @@ export interface Run {
   readonly withinBudget: boolean;
   /** One sentence that explains a verdict without a violation (crash, hang, limits). */
   readonly reason?: string;
+  /** Of a failed simulation: the hosts that it has started and its case does not list, such as clients that end. */
+  readonly otherHosts?: readonly NodeId[];
   /** The name and any code of the uncaught error that has ended the run, such as `Error ENOENT`. */
   readonly thrown?: string;
   /** Present if nothing has thrown that error: a promise was rejected with it, and had no handler. */

@@ -37,6 +37,8 @@ export interface SeedResult {
   readonly kind?: string | undefined;
   /** The kind that its message alone or the former spelling would give it, if that is another one. An id with it accepts the failure while no other kind shares it. */
   readonly wordedKind?: string | undefined;
+  /** The kind that it had while the names of clients counted, if that is another one. An id with it accepts the failure. */
+  readonly narrowerKind?: string | undefined;
   /** The failing line of the user's code and its callers. */
   readonly place?: readonly string[] | undefined;
   readonly identity?: string | undefined;
@@ -112,6 +114,7 @@ export const SEED_RESULT_SCHEMA = z.strictObject({
   message: z.string().optional(),
   kind: z.string().optional(),
   wordedKind: z.string().optional(),
+  narrowerKind: z.string().optional(),
   place: z.array(z.string()).readonly().optional(),
   identity: z.string().optional(),
   past: z.array(z.string()).readonly().optional(),
@@ -152,6 +155,7 @@ export const FAILURE_SCHEMA = z.object(SEED_RESULT_SCHEMA.shape).pick({
   message: true,
   kind: true,
   wordedKind: true,
+  narrowerKind: true,
   place: true,
   identity: true,
   past: true,
@@ -165,9 +169,9 @@ export const FAILURE_SCHEMA = z.object(SEED_RESULT_SCHEMA.shape).pick({
 export type Failure = Pick<SeedResult, keyof typeof FAILURE_SCHEMA.shape | 'case'>;
 
 function failureOf(
-  run: Pick<Run, 'verdict' | 'violations' | 'reason' | 'thrown' | 'assertion' | 'case'>,
+  run: Pick<Run, 'verdict' | 'violations' | 'reason' | 'thrown' | 'assertion' | 'case' | 'otherHosts'>,
   isOfKelpie = false,
-): Pick<SeedResult, 'message' | 'kind' | 'wordedKind' | 'place' | 'identity'> {
+): Pick<SeedResult, 'message' | 'kind' | 'wordedKind' | 'narrowerKind' | 'place' | 'identity'> {
   const { place } = failedCheckOf(run);
   const hasFields = place !== undefined || isKnownByFields(run, isOfKelpie);
   const kindIn = (spelling?: Spelling): string => {
@@ -175,10 +179,12 @@ function failureOf(
     return hasFields && own ? worded.slice(0, -own.length) + own : worded;
   };
   const kind = kindIn();
-  const formerKind = OTHER_SPELLING.test(failedCheckOf(run).seen) ? kindIn(FORMER_SPELLING) : kind;
-  const wordedKind = formerKind === kind ? formKindOf(run) : formerKind;
+  const formerKind = kindIn(FORMER_SPELLING);
+  const isRespelled = formerKind !== kind && OTHER_SPELLING.test(failedCheckOf(run).seen);
+  const wordedKind = isRespelled ? formerKind : formKindOf(run);
+  const earlier = { ...(kind !== wordedKind && { wordedKind }), ...(formerKind !== kind && !isRespelled && { narrowerKind: formerKind }) };
   const lines = run.violations[0]?.step?.lines ?? place?.lines;
-  return { message: messageOf(run), kind, ...(kind !== wordedKind && { wordedKind }), place: lines, identity: identityOf(run) };
+  return { message: messageOf(run), kind, ...earlier, place: lines, identity: identityOf(run) };
 }
 
 export function resultOf(run: Run, position: number, catalogue?: Catalogue): SeedResult {
@@ -246,6 +252,7 @@ export function afterCheck(result: SeedResult, outcome: DeterminismOutcome): See
     message: outcome.signature,
     kind: kindOfSignature(outcome.signature, 'nondeterminism', []),
     wordedKind: undefined,
+    narrowerKind: undefined,
     place: undefined,
     identity: undefined,
     invariant: null,

@@ -15,6 +15,7 @@ export interface ResultInput {
         readonly thrown?: Pick<Run, 'thrown' | 'assertion' | 'isUnhandledRejection'> | undefined;
       }
     | undefined;
+  readonly otherHosts: readonly string[];
   readonly pending: readonly string[];
   readonly tcp: { waiting(): readonly string[]; halfOpen(): readonly { readonly node: string; readonly to: string }[] };
   /** See `CallTracker.endless`. */
@@ -70,6 +71,7 @@ export function resultOf(input: ResultInput): Run {
     withinBudget: input.withinBudget,
     ...(reason === undefined ? {} : { reason }),
     ...(verdict === 'crash' && input.ended?.thrown),
+    ...(verdict !== 'pass' && input.otherHosts.length > 0 && { otherHosts: input.otherHosts }),
     violations,
     pending: input.pending,
     ...(waiting.length === 0 ? {} : { waiting }),

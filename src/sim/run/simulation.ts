@@ -528,9 +528,18 @@ export class Simulation<Parts> {
     if (this.#isEndedByViolation() || this.#options.endsAt?.(event) === true) this.#kernel.stop();
   }
 
+  get #otherHosts(): readonly NodeId[] {
+    if (!this.#mode.isDiscovered) return [];
+    const known = new Set([this.#scenario.clientName?.(1), ...hostsOf(this.#case)]);
+    return [...this.#machines.keys()].filter((node) => !known.has(node));
+  }
+
   #goesPast(failure: FailedCheck): boolean {
     const { past } = this.#case;
-    const isAccepted = past !== undefined && [checkIdentity, placeIdentity].some((of) => past.includes(of(failure, hostsOf(this.#case))));
+    if (past === undefined) return false;
+    const hosts = hostsOf(this.#case);
+    const ofCheck = [this.#otherHosts, []].map((others) => checkIdentity(failure, hosts, undefined, others));
+    const isAccepted = [...ofCheck, placeIdentity(failure, hosts)].some((identity) => past.includes(identity));
     if (isAccepted) this.#stage.caveat(wentPast(failure.invariant));
     return isAccepted;
   }
@@ -633,6 +642,7 @@ export class Simulation<Parts> {
       run: this.#calls.addTo(this.#plan.changesCase ? { ...this.#case, faults: this.#plan.awake() } : this.#case),
       withinBudget: this.#withinBudget,
       ended: this.#verdict,
+      otherHosts: this.#otherHosts,
       pending,
       tcp: this.#tcp,
       endless: this.#options.calls?.endless?.(),

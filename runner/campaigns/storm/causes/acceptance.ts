@@ -46,8 +46,8 @@ export async function readAcceptance(
   return { reasons, strays, fileOf };
 }
 
-const kindIdsOf = ({ scenario, kind, wordedKind }: Failure, acceptance: Acceptance | undefined): readonly string[] =>
-  [kind, wordedKind].flatMap((one) =>
+const kindIdsOf = ({ scenario, kind, wordedKind, narrowerKind }: Failure, acceptance: Acceptance | undefined): readonly string[] =>
+  [kind, wordedKind, narrowerKind].flatMap((one) =>
     one === undefined ? [] : namesOf(scenario, acceptance?.fileOf(scenario)).map((name) => kindIdOf(name, one)),
   );
 

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Run } from '../../../../src/core/run.js';
+import { failsAlike, verdictOf } from '../../../runs/case-verdict.js';
 import { messageOf, signatureOf } from '../../../runs/signature.js';
 import { FORMER_SPELLING } from '../../../stored/accepted.js';
 import { resultOf } from '../seed-result.js';
@@ -101,6 +102,17 @@ test.each([
   const [first, second] = [one, other].map((seen) => resultOf({ ...failing(seen), ...OF_ANY_RUN }, 0));
   expect(first.kind).not.toBe(second.kind);
   expect(first.wordedKind).toBe(formKindOf(failing(other), FORMER_SPELLING));
+});
+
+test('the names of clients divide no kind, and what 0.11.0 has stored for each still fits it', () => {
+  const place = { id: '80b24b70', wording: 'sold to' };
+  const runOf = (name, otherHosts) => {
+    const run = failing(`sold to ${name}`, 'assert');
+    return { ...run, ...OF_ANY_RUN, violations: [{ ...run.violations[0], place }], otherHosts };
+  };
+  const [ann, ben] = ['ann', 'ben'].map((name) => runOf(name, ['ann', 'ben']));
+  expect(resultOf(ann, 0)).toMatchObject({ kind: resultOf(ben, 0).kind, narrowerKind: resultOf(runOf('ann'), 0).kind });
+  expect([ann, ben].map((run) => failsAlike(verdictOf(runOf('ann')), verdictOf(run)))).toEqual([true, false]);
 });
 
 test('a number does not divide the kinds of a script without spaces', () => {
