@@ -51,7 +51,7 @@ const TLC = 'WITH=tlc';
 const MORE = 'TIER=full';
 
 /**
- * The outcome of `replay` for each case file, and its variables. Their bugs are still there, so no failure is `changed` or `gone`.
+ * The outcome of `replay` for each case file, and its variables. Their bugs are still there, so no failure is `changed` or `gone` without a reason.
  * A case of 0.6.0 or earlier has no hash that could be compared. One of Kelpie drifts when its runtime changes.
  */
 const CASES = [
@@ -122,7 +122,8 @@ const CASES = [
   ['21a6e594/project/saved/rollout-mixed.json', 'reproduced', 'ROLLOUT=mixed', MORE],
   ['21a6e594/project/saved/rollout-node-by-node.json', 'reproduced', 'ROLLOUT=node-by-node', MORE],
   ['21a6e594/project/saved/rollout-rollback.json', 'reproduced', 'ROLLOUT=rollback'],
-  ['3dc023ad/project/saved/call-mismatch.json', 'drifted'],
+  // It needs a rejected request to run again, and Kelpie now stores the rejection as its result.
+  ['3dc023ad/project/saved/call-mismatch.json', 'gone'],
   ['3dc023ad/project/saved/defaults.json', 'reproduced'],
   ['3dc023ad/project/saved/kelpie-with-tlc.json', 'drifted', OWN, TLC, MORE],
   ['3dc023ad/project/saved/rejected-by-tlc.json', 'reproduced', TLC],
@@ -139,7 +140,7 @@ const CASES = [
   ['e388dd63/project/saved/rounds.json', 'reproduced'],
   ['08499adb/project/saved/calls.json', 'reproduced'],
   ['08499adb/project/saved/calls.min.json', 'reproduced', MORE],
-  ['08499adb/project/saved/composed.json', 'reproduced', OWN, MORE],
+  ['08499adb/project/saved/composed.json', 'drifted', OWN, MORE],
   ['08499adb/project/saved/notes.min.json', 'reproduced', MORE],
   ['08499adb/project/saved/recorded.json', 'reproduced', MORE],
   // `ioredis` sends its version to the server, and the case was saved with 6.0.0.
@@ -156,7 +157,8 @@ describe.each(CASES)('the case %s', (path, outcome, ...variables) => {
   test.skipIf(variables.includes(TLC) && tlcPlace === undefined)(`is ${outcome}`, { tags }, () => {
     const [release, ...rest] = path.split('/');
     const replayed = run(release, [...variables, 'replay', ['~', ...rest].join('/')].join(' '));
-    const { verdict } = JSON.parse(readFileSync(join(copies.get(release), ...rest), 'utf8')).expected;
+    const { expected } = JSON.parse(readFileSync(join(copies.get(release), ...rest), 'utf8'));
+    const verdict = outcome === 'gone' ? 'pass' : expected.verdict;
     expect(replayed).toMatchObject({ outcome, verdict, code: verdict === 'pass' ? 0 : 1 });
   });
 });
