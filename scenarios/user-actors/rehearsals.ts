@@ -2,6 +2,7 @@
 import { describeEvent, type EventDescription } from '../../src/core/event-descriptions.js';
 import type { Platform, Tracer } from '../../src/core/ports.js';
 import { FORCED } from '../../src/kelpie/actor/forced-runs.js';
+import { kelpieEvents } from '../../src/kelpie/events/descriptions.js';
 import type { KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
 import { isObject } from '../../src/core/values.js';
 import type { Computed, Rehearsal } from '../../src/kelpie/repeats/rehearsal.js';
@@ -61,16 +62,19 @@ export function rehearsals({ platform, lines, fail, compares, isOn }: RehearsalO
 /** For events that say nothing new, and would crowd others out of a story. */
 export const REPETITION: EventDescription<unknown> = { importance: 10, traits: ['routine'] };
 
-/** Gives a run that the simulation forces one line in a story. */
+const COMMIT_OF_REPEAT: EventDescription = {
+  sentence: (...given) => `${kelpieEvents['commit.start']?.sentence?.(...given)}, after a forced repeat of all work outside of ctx.record`,
+};
+
+/** A run that the simulation forces takes no line of a story. That of its commit mentions it. */
 export function withForcedRuns(tracer: Tracer): Tracer {
-  const restarting = new Set<string>();
+  const repeating = new Set<string>();
   const describe = (event: KelpieEvent): void => {
-    if (event.type === 'invoke.start' && restarting.delete(event.actor)) describeEvent(event, REPETITION);
-    if (event.type !== 'rollback' || event.reason !== FORCED) return;
-    restarting.add(event.actor);
-    describeEvent(event, {
-      sentence: () => `repeats the operation of ${event.actor} as after a crash, with all its work outside of ctx.record`,
-    });
+    if (event.type === 'rollback' && event.reason === FORCED) repeating.add(event.actor);
+    if (!('actor' in event) || !repeating.has(event.actor ?? '')) return;
+    if (event.type === 'invoke.start' || (event.type === 'rollback' && event.reason === FORCED)) describeEvent(event, REPETITION);
+    if (event.type === 'commit.start') describeEvent(event, COMMIT_OF_REPEAT as EventDescription<unknown>);
+    if (event.type === 'invoke.end') repeating.delete(event.actor);
   };
   return {
     count: (...given) => tracer.count(...given),
