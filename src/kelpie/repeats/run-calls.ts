@@ -154,7 +154,7 @@ export class RunCalls {
 
   /** The run is over. Returns why it must fail, whatever its code has caught. */
   end(): KelpieError | undefined {
-    this.#order?.abandon();
+    this.#order?.close();
     return this.#fatal;
   }
 
