@@ -60,6 +60,11 @@ const surrounded = <T extends Simulated | void>(scenario: Scenario, work: (watch
 /** Waits for simulations that other tests of this thread have begun. Throws UsageError inside of one, which would wait for itself. */
 export function inTurn<T>(work: () => Promise<T>): Promise<T> {
   if (isSimulating()) throw new UsageError('a program that is simulated cannot start another simulation; start it outside');
+  return afterOthers(work);
+}
+
+/** Like `inTurn`, for code that is no part of a simulation. It may still be resumed among the microtasks of another test's run. */
+export function afterOthers<T>(work: () => Promise<T>): Promise<T> {
   const mine = turn.then(work);
   turn = mine.catch(() => undefined);
   return mine;
