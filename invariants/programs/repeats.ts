@@ -350,9 +350,19 @@ export class Attempt {
     if (binding !== undefined && act.outcome !== undefined) binding.outcome ??= { ...act.outcome, since: event.index };
   }
 
-  /** The run has made this call, and so has acted on all that it knew by then. */
+  /** The run has made this call, and so has acted on all that it knew by then. An effect of an earlier run rests only on the calls of such runs. */
   #bindEarlier(event: TraceEvent, made: Act): void {
-    for (const act of this.#acts) if ((act.knownSince ?? made.event) < made.event) this.#bindOutcome(event, act);
+    const { bindings, attempts } = this.#history;
+    const others = attempts.filter((other) => other.#event < this.#event);
+    const isRepeated = (bindings.get(made.content)?.effectSince ?? this.#event) < this.#event || this.#getsStoredRecord(made, others);
+    for (const act of this.#acts) {
+      if (isRepeated && others.every((other) => other.#actOf(act.content) === undefined)) continue;
+      if ((act.knownSince ?? made.event) < made.event) this.#bindOutcome(event, act);
+    }
+  }
+
+  #getsStoredRecord(made: Act, others: readonly Attempt[]): boolean {
+    return made.work === undefined && others.some((other) => other.#actOf(made.content)?.work !== undefined);
   }
 
   #violation(event: TraceEvent, act: Act, expected: string, seen: string, witness?: number): ViolationDetails {

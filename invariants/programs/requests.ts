@@ -32,6 +32,8 @@ interface Request {
   readonly allowed: Map<string, number>;
   /** The errors that its runs have got from their own calls. Callers need not retry a stored one. */
   readonly passedOn: Set<string>;
+  /** An operator has dropped it. Each later request with its id is told so. */
+  isDropped?: true;
   /** The commit that has changed the actor. */
   effect?: Result & { readonly copies: readonly Send[] };
   /** The first result that a client got. */
@@ -170,6 +172,8 @@ export class Requests {
     const isDamaged = code === CORRUPTED && this.#hadDamageSince(request.firstSentMicros);
     const isAllowed = isDamaged || request.allowed.has(seen) || this.#sharedErrors.get(body.actor)?.has(seen) === true;
     if (code === MISMATCH && request.namesakes.size > 1) return undefined;
+    const isOfDropped = request.namesakes.values().some((other) => other !== request && other.isDropped);
+    if (code === 'actor-error' && body.unsure && isOfDropped) return undefined;
     if (code === MISMATCH && !body.unsure) return violation(`fails with ${MISMATCH} only as indeterminate`);
     if (!isAllowed && code !== undefined && act?.attempt.rejects(act, code) === true) return undefined;
     if (!isAllowed && (code === undefined || !isRetriable(code))) {

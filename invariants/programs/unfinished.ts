@@ -62,6 +62,7 @@ export class Unfinished {
       case 'operation.retry':
         return void run?.attempt.retried();
       case 'operation.dropping':
+        if (run?.start.send !== undefined) run.start.send.request.isDropped = true;
         return void allow('actor-error');
       case 'operation.drop':
         return void run?.attempt.over(event, 'was dropped');
