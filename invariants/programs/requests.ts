@@ -32,7 +32,7 @@ interface Request {
   readonly allowed: Map<string, number>;
   /** The errors that its runs have got from their own calls. Callers need not retry a stored one. */
   readonly passedOn: Set<string>;
-  /** An operator has dropped it. Each later request with its id is told so. */
+  /** An operator has dropped it. Each later request with its id gets that error. */
   isDropped?: true;
   /** The commit that has changed the actor. */
   effect?: Result & { readonly copies: readonly Send[] };

@@ -49,7 +49,8 @@ export function verdictOf(run: Judged, effects = ''): CaseVerdict {
   const end = traceEvents === 0 ? {} : { end: { simMicros, traceEvents } };
   const invariant = violations[0]?.invariant ?? null;
   const calls = run.case?.calls;
-  const [identity, formerIdentity] = [identityOf(run), identityOf(run, FORMER_SPELLING)];
+  const identity = identityOf(run);
+  const formerIdentity = identityOf(run, FORMER_SPELLING);
   return {
     verdict,
     invariant,

@@ -175,7 +175,8 @@ function failureOf(
   const { place } = failedCheckOf(run);
   const hasFields = place !== undefined || isKnownByFields(run, isOfKelpie);
   const kindIn = (spelling?: Spelling): string => {
-    const [worded, own] = [formKindOf(run, spelling), identityOf(run, spelling)];
+    const worded = formKindOf(run, spelling);
+    const own = identityOf(run, spelling);
     return hasFields && own ? worded.slice(0, -own.length) + own : worded;
   };
   const kind = kindIn();

@@ -1,4 +1,4 @@
-/** Lets a run see the failed assertions of Vitest, whoever catches their errors. */
+/** Lets a run see the failed assertions of Vitest, even if code catches their errors. */
 import { chai } from 'vitest';
 import { expectError, watchAssertionClass } from '../../../src/node/assertions/caught-assertions.js';
 

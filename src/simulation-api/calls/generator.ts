@@ -109,7 +109,8 @@ export class CallGenerator {
     await this.#awaitCalls(mayHang, withinMs);
     for (let isQuiet = false; !isQuiet; ) {
       // The code under test gets a whole round to react to a slow or failed callback.
-      const [longBefore, failuresBefore] = [timing.longWaitsBegun, callbacks.failures];
+      const longBefore = timing.longWaitsBegun;
+      const failuresBefore = callbacks.failures;
       await this.#linger();
       // Handles may have come in that time.
       await this.#awaitCalls(mayHang, withinMs);
@@ -280,7 +281,8 @@ export class CallGenerator {
   async #awaitQuietly(isSettled: () => boolean, withinMs: number): Promise<void> {
     const { timing, judge } = this.#parts;
     for (let quietMs = 0; timing.isWaitingLong || (quietMs < withinMs && !isSettled()); ) {
-      const [since, longBefore] = [judge.stage.quietSinceMicros(), timing.longWaitsBegun];
+      const since = judge.stage.quietSinceMicros();
+      const longBefore = timing.longWaitsBegun;
       const pauseMs = Math.min(LOOK_MS, withinMs - quietMs);
       const isSlow = timing.isWaitingLong;
       await (isSlow ? timing.longWaitsEnded() : timing.sleep(pauseMs));
