@@ -64,7 +64,6 @@ export const CASE_SCHEMA = z.strictObject({
   clockReadMicros: MICROS.optional(),
   pausesInCallbacks: z.literal(true).optional(),
   fastMachines: z.literal(true).optional(),
-  slowImports: z.literal(true).optional(),
   timeOfDayMicros: MICROS.optional(),
   lateMicros: MICROS.optional(),
   randomLabel: z.string().optional(),

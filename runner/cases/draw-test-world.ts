@@ -34,11 +34,10 @@ export function drawTestWorld(
   random: Random,
   scenario: DrawableScenario,
   chaosMicros: Micros,
-): Pick<Case, 'lateMicros' | 'timeOfDayMicros' | 'pausesInCallbacks' | 'slowImports'> {
+): Pick<Case, 'lateMicros' | 'timeOfDayMicros' | 'pausesInCallbacks'> {
   if (scenario.auditBaseline === undefined) return {};
   return {
     ...lateTurnOf(scenario),
-    ...(random.fork('imports').chance(1, 2) && { slowImports: true }),
     timeOfDayMicros: drawTimeOfDay(random.fork('time of day'), chaosMicros),
     ...(random.fork('pauses').chance(1, 2) && { pausesInCallbacks: true }),
   };

@@ -21,7 +21,7 @@ function upgradedWorkload(workload: Fields, scenario: unknown, isOfKelpie: boole
 /** A case, in a file of its own or in the results of a storm. It runs by today's rules, whatever `defaults` it had. */
 export const upgradedCase = (stored: Fields, isOfKelpie: boolean): Fields =>
   upgrading(
-    { ...without(stored, 'defaults', 'lateFailingMicros'), hashVersion: upgradedHashVersion(stored['hashVersion']) },
+    { ...without(stored, 'defaults', 'lateFailingMicros', 'slowImports'), hashVersion: upgradedHashVersion(stored['hashVersion']) },
     { faults: ofEach(upgradedFault), workload: ofObject((workload) => upgradedWorkload(workload, stored['scenario'], isOfKelpie)) },
   );
 

@@ -19,7 +19,7 @@ function loaderFlags(): readonly string[] {
     if (LOADER_FLAG.test(word)) return word.includes('=') ? word : `${word === '-r' ? '--require' : word}=${all[at + 1]}`;
     return TYPES_FLAG.test(word) ? word : [];
   });
-  // The test runner of Node 24 passes each one in both forms.
+  // Node's test runner passes each one in both forms.
   return [...new Set(flags)];
 }
 

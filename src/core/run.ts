@@ -121,8 +121,6 @@ export interface Case {
   readonly pausesInCallbacks?: true;
   /** Disks and Node's thread pool are as fast as on an idle real machine, so that many calls share a millisecond, and their files a time. */
   readonly fastMachines?: true;
-  /** Other work runs while a program imports a new file with `import()`, as in Node 20. When absent, none does, as in Node 26. */
-  readonly slowImports?: true;
   /** The time since midnight in UTC at which the function of a simulation begins. When absent, the run begins at midnight. */
   readonly timeOfDayMicros?: Micros;
   /** For how long the timers and I/O that the function of a simulation has left pending go on. When absent, they are dropped. */

@@ -22,8 +22,10 @@ export interface TlsHello {
   /** Of ALPN: those that a client offers, or the one that the server has selected. */
   readonly protocols: readonly string[];
   readonly servername?: string | undefined;
-  /** The server has none of the offered protocols. */
-  readonly isRejected?: boolean;
+  /** In PEM, beginning with that of the sender. */
+  readonly certificates?: readonly string[];
+  /** The server has none of the offered protocols, or needs a certificate and got none. */
+  readonly alert?: 'protocol' | 'certificate';
 }
 
 /** What one end of a connection learns. Every call is an event of the process that owns this end. */

@@ -25,7 +25,10 @@ import { peerOf } from './net/addresses.js';
 import { Dns } from './net/names.js';
 import type { LeftOpen } from './net/left-open.js';
 import { listen } from './net/servers.js';
-import { secureConnect, simulateTls, wrapSecurely } from './net/tls.js';
+import { secureConnect } from './net/tls/client.js';
+import { noteContext } from './net/tls/credentials.js';
+import { wrapSecurely } from './net/tls/secure-socket.js';
+import { simulateTls } from './net/tls/server.js';
 import { connectHttp2, connectHttp2Promised, createHttp2Server, isHttp2Server, performServerHandshake } from './http/http2.js';
 import { type Program, runProgram } from './program.js';
 import { shownValue } from './shown-value.js';
@@ -40,7 +43,9 @@ import { bindSocket, createSocket, socketMethod } from './net/dgram.js';
 import { OWN_VIEW } from './process/own-view.js';
 import { type OwnWeb, type WebFetch, webFetch, webSockets } from './http/web-fetch.js';
 import { computeHere } from './zlib-streams.js';
-import type { Call } from '../core/ambient.js';
+import { nodeSources } from './node-sources.js';
+import { ZIP_MEMBERS } from '../sim/guard/outside.js';
+import type { Call, Callable } from '../core/ambient.js';
 import type { EventDescription } from '../core/event-descriptions.js';
 import type { Handled } from '../simulation-api/simulation-events.js';
 import { injectServiceFaults, warnOfNoServiceFaults } from './http/service-faults.js';
@@ -76,6 +81,7 @@ class NodeProcess {
   #sockets: WebFetch | undefined;
   #threads: FunctionThreads | undefined;
   #files: typeof fs | undefined;
+  #sources: ReturnType<typeof nodeSources> | undefined;
   readonly #dispatchers = new Map<symbol, object>();
 
   constructor(process: RunningProcess) {
@@ -121,6 +127,12 @@ class NodeProcess {
         print: (_stream, bytes) => void this.process.ambient.print?.(Buffer.from(bytes).toString()),
       });
     return this.#files;
+  }
+
+  /** A module of Node's source, over the clock and files of this process. */
+  source(name: string): Readonly<Record<string, unknown>> {
+    this.#sources ??= nodeSources({ fs: this.files });
+    return this.#sources(name);
   }
 
   /** A program has its own module `worker_threads`. */
@@ -280,8 +292,12 @@ const PROVIDED: Readonly<Record<string, Provided>> = {
     threads.start(args[0], args[1] as WorkerOptions | undefined),
   ),
   'worker_threads.receiveMessageOnPort': (_own, { args }) => receiveMessageOnPort(args[0]),
-  'tls.TLSSocket': (_own, call) => wrapSecurely(call),
-  'tls.connect': (_own, { args }) => secureConnect(args),
+  'util.debounce': (own, { args }) => Reflect.apply(own.source('internal/util/debounce') as unknown as Callable, undefined, args),
+  'util.throttle': (own, { args }) => Reflect.apply(own.source('internal/util/throttle') as unknown as Callable, undefined, args),
+  ...Object.fromEntries(ZIP_MEMBERS.map((name): [string, Provided] => [`zlib.${name}`, (own) => own.source('internal/zip')[name]])),
+  'tls.TLSSocket': ({ process }, call) => wrapSecurely(process, call),
+  'tls.connect': (own, { args }) => secureConnect(own, args, ownProcessOf(own.process)?.object.env),
+  'tls.createSecureContext': (own, call) => noteContext(original(own, call) as object, call.args[0]),
   'http.request': request(({ http: agent }) => agent),
   'http.get': request(({ http: agent }) => agent),
   'http.ClientRequest': request(({ http: agent }) => agent),

@@ -11,6 +11,7 @@ interface ZlibHandle {
   init(...args: readonly unknown[]): unknown;
   write(...args: readonly unknown[]): void;
   writeSync(...args: readonly unknown[]): void;
+  reset(this: ZlibHandle): void;
 }
 
 const handleOf = (stream: object): ZlibHandle | null => (stream as { readonly _handle: ZlibHandle | null })._handle;
@@ -41,9 +42,19 @@ export function computeHere(process: RunningProcess, stream: object): void {
   if (handle === null || Object.hasOwn(handle, 'write')) return;
   const answer = (answered ??= unguarded(nodesCallback));
   writeUnixHeader(stream);
+  const { reset } = handle;
+  let isWriting = false;
   handle.write = (...args) => {
     handle.writeSync(...args);
+    isWriting = true;
     // The fourth argument is the length of the input.
-    afterWork(process.ambient, zlibMicros(Number(args[3])), () => answer.call(handle));
+    afterWork(process.ambient, zlibMicros(Number(args[3])), () => {
+      isWriting = false;
+      answer.call(handle);
+    });
+  };
+  handle.reset = () => {
+    if (isWriting) throw new Error('Cannot reset zlib stream while a write is in progress');
+    reset.call(handle);
   };
 }

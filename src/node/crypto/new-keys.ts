@@ -4,6 +4,7 @@ import type { Call } from '../../core/ambient.js';
 import { later } from '../../sim/guard/chance.js';
 import { loading, NOT_PROVIDED, unwatched } from '../../sim/guard/gate.js';
 import { callbackOf } from '../fs/arguments.js';
+import { codeOf } from '../fs/names.js';
 import { type KeyShape, privateKey } from './key-material.js';
 
 interface PairOptions extends KeyShape {
@@ -88,7 +89,13 @@ function unlessWrong({ original, args }: Call): typeof NOT_PROVIDED {
 /** The asynchronous form of a function that makes keys. */
 function inPool({ ambient, args }: Call, make: (...given: never[]) => object, resultsOf: (made: never) => readonly unknown[]): void {
   const callback = callbackOf(args.at(-1), 'callback');
-  later(ambient, callback, null, ...resultsOf(Reflect.apply(make, undefined, args.slice(0, -1)) as never));
+  try {
+    later(ambient, callback, null, ...resultsOf(Reflect.apply(make, undefined, args.slice(0, -1)) as never));
+  } catch (error) {
+    // Node throws an error about an argument, and passes one of OpenSSL to the callback.
+    if (!String(codeOf(error)).startsWith('ERR_OSSL')) throw error;
+    later(ambient, callback, error);
+  }
 }
 
 /** By the names under which the guard refuses them. */

@@ -3,6 +3,7 @@ import type { Micros } from '../../core/ports.js';
 import type { Call, Status, SystemCalls } from '../../sim/disk/system-calls.js';
 import {
   boolean,
+  bufferOf,
   buffersOf,
   bytesOf,
   dataOf,
@@ -16,7 +17,7 @@ import {
   pathOf,
   timeOf,
 } from './arguments.js';
-import { AbortError, systemError } from './errors.js';
+import { AbortError, systemError, wrongValue } from './errors.js';
 import { statsOf } from './stats.js';
 import { ask, type Steps } from './steps.js';
 
@@ -32,7 +33,6 @@ export interface Context {
   readInput(lengthMax: number): Uint8Array | undefined;
   /** Serves `/dev/urandom`. */
   randomBytes(length: number): Uint8Array;
-  warn(message: string, type: string, code: string): void;
   /** Takes what is written to the standard streams. */
   print(stream: 'stdout' | 'stderr', bytes: Uint8Array): void;
 }
@@ -85,6 +85,18 @@ export function checkSignal({ signal }: Options): void {
 export function appending(given: unknown): Options {
   const options = optionsOf(given);
   return { ...options, flag: (options.flag ?? '') === '' ? 'a' : options.flag };
+}
+
+/** The content of a file, in the memory that the option `buffer` of `readFile` names. */
+function intoGivenBuffer(content: Buffer, { buffer }: Options): Buffer {
+  if (buffer === undefined) return content;
+  const name = typeof buffer === 'function' ? 'options.buffer()' : 'options.buffer';
+  const view = bufferOf(typeof buffer === 'function' ? (buffer as (size: number) => unknown)(content.length) : buffer, name);
+  if (content.length > view.byteLength)
+    throw wrongValue(`${name}.byteLength`, view.byteLength, `is smaller than the file size of ${content.length} bytes`);
+  const given = Buffer.from(view.buffer, view.byteOffset, content.length);
+  content.copy(given);
+  return given;
 }
 
 export type ContentFunctions = ReturnType<typeof contentFunctions>;
@@ -171,6 +183,7 @@ export function contentFunctions({ calls, absolute, wallMicros, print, umask, re
 
   function* readFile(target: unknown, given?: unknown): Steps<Buffer | string> {
     const options = optionsOf(given);
+    if (options.buffer !== undefined && typeof options.buffer !== 'function') bufferOf(options.buffer, 'options.buffer');
     checkSignal(options);
     const content = yield* within(target, options.flag ?? 'r', 0o666, function* (fd) {
       // It has no end. Node reads until it runs out of memory.
@@ -184,7 +197,7 @@ export function contentFunctions({ calls, absolute, wallMicros, print, umask, re
         const count = yield* read(fd, chunk, null);
         total += count;
         chunks.push(chunk.subarray(0, count));
-        if (count === 0 || total === length) return Buffer.concat(chunks, total);
+        if (count === 0 || total === length) return intoGivenBuffer(Buffer.concat(chunks, total), options);
       }
     });
     const { encoding } = options;
@@ -233,7 +246,7 @@ export function contentFunctions({ calls, absolute, wallMicros, print, umask, re
 
   function* truncate(path: unknown, length: unknown = 0): Steps<void> {
     integer(length, 'len');
-    yield* within(path, 'r+', 0o666, (fd) => ftruncate(fd, length));
+    yield* within(pathOf(path), 'r+', 0o666, (fd) => ftruncate(fd, length));
   }
 
   function* fchmod(fd: unknown, mode: unknown): Steps<void> {

@@ -41,7 +41,6 @@ export function filesOf(
     randomBytes: (length) => running.ambient.random.bytes(length),
     hold: (resource) => running.hold(resource),
     refusal: (api) => refusalOf(running, api),
-    warn: (message, type, code) => running.ambient.settings?.warn?.(message, type, code),
     installed: Object.fromEntries(Object.entries(files).map(([path, content]) => [posix.resolve(WORKING_DIRECTORY, path), content])),
   });
 }

@@ -4,8 +4,8 @@ import { posix } from 'node:path';
 import type { Follow } from '../../sim/disk/paths.js';
 import type { Call, Entry, Status } from '../../sim/disk/system-calls.js';
 import { boolean, encoded, integer, modeOf, objectOf, optionsOf, pathOf, timeOf } from './arguments.js';
-import { type Context, DEVICES, deviceStatus, local, ownerOf } from './contents.js';
-import { fileError, systemError } from './errors.js';
+import { checkSignal, type Context, DEVICES, deviceStatus, local, ownerOf } from './contents.js';
+import { fileError, systemError, wrongValue } from './errors.js';
 import { direntOf, statsOf } from './stats.js';
 import { ask, type Steps } from './steps.js';
 import { namesToFollow } from './realpath-names.js';
@@ -19,12 +19,9 @@ const EXECUTABLE = 0o111;
 
 export const codeOf = (error: unknown): unknown => (error instanceof Error && 'code' in error ? error.code : undefined);
 
-const RECURSIVE_RMDIR =
-  'In future versions of Node.js, fs.rmdir(path, { recursive: true }) will be removed. Use fs.rm(path, { recursive: true }) instead';
-
 export type NameFunctions = ReturnType<typeof nameFunctions>;
 
-export function nameFunctions({ calls, absolute, umask, warn, wallMicros }: Context) {
+export function nameFunctions({ calls, absolute, umask, wallMicros }: Context) {
   function statusAt(name: string, follow: Follow): Call<Status> {
     const device = DEVICES.get(name);
     return device === undefined ? calls.stat(absolute(name), follow) : local(name, () => deviceStatus(device, wallMicros()));
@@ -32,11 +29,13 @@ export function nameFunctions({ calls, absolute, umask, warn, wallMicros }: Cont
 
   function* stat(path: unknown, options?: unknown): Steps<Stats> {
     const name = pathOf(path);
+    checkSignal(optionsOf(options));
     return statsOf(yield* ask(statusAt(name, 'always'), 'stat', name), optionsOf(options).bigint === true);
   }
 
   function* lstat(path: unknown, options?: unknown): Steps<Stats> {
     const name = pathOf(path);
+    checkSignal(optionsOf(options));
     return statsOf(yield* ask(statusAt(name, 'before-slash'), 'lstat', name), optionsOf(options).bigint === true);
   }
 
@@ -46,7 +45,16 @@ export function nameFunctions({ calls, absolute, umask, warn, wallMicros }: Cont
     const { bytesMax, bytesUsed } = yield* ask(calls.space(), 'statfs', name);
     const blocks = Math.floor(bytesMax / BLOCK_BYTES);
     const free = Math.max(0, Math.floor((bytesMax - bytesUsed) / BLOCK_BYTES));
-    const fields = { type: FILE_SYSTEM_TYPE, bsize: BLOCK_BYTES, blocks, bfree: free, bavail: free, files: blocks, ffree: free };
+    const fields = {
+      type: FILE_SYSTEM_TYPE,
+      bsize: BLOCK_BYTES,
+      frsize: BLOCK_BYTES,
+      blocks,
+      bfree: free,
+      bavail: free,
+      files: blocks,
+      ffree: free,
+    };
     if (optionsOf(options).bigint !== true) return fields;
     return Object.fromEntries(Object.entries(fields).map(([key, value]) => [key, BigInt(value)]));
   }
@@ -168,9 +176,9 @@ export function nameFunctions({ calls, absolute, umask, warn, wallMicros }: Cont
 
   function* rmdir(path: unknown, given?: unknown): Steps<void> {
     const name = pathOf(path);
-    if (objectOf(given).recursive === true) warn(RECURSIVE_RMDIR, 'DeprecationWarning', 'DEP0147');
-    if (objectOf(given).recursive === true && (yield* lstat(name)).isDirectory()) yield* removeTree(name);
-    else yield* ask(calls.removeDirectory(absolute(name)), 'rmdir', name);
+    const { recursive } = objectOf(given);
+    if (recursive !== undefined) throw wrongValue('options.recursive', recursive, 'is no longer supported');
+    yield* ask(calls.removeDirectory(absolute(name)), 'rmdir', name);
   }
 
   function* rm(path: unknown, given?: unknown): Steps<void> {
@@ -178,6 +186,8 @@ export function nameFunctions({ calls, absolute, umask, warn, wallMicros }: Cont
     const options = objectOf(given);
     const recursive = boolean(options.recursive ?? false, 'options.recursive');
     const force = boolean(options.force ?? false, 'options.force');
+    integer(options.retryDelay ?? 0, 'options.retryDelay', 0, 2 ** 31 - 1);
+    integer(options.maxRetries ?? 0, 'options.maxRetries', 0, 2 ** 32 - 1);
     try {
       if (!recursive && (yield* lstat(name)).isDirectory()) {
         throw fileError('ERR_FS_EISDIR', 'EISDIR', 'rm', 'is a directory', name);

@@ -8,23 +8,25 @@ import type { Clock, Disk, Micros } from '../../core/ports.js';
 import { Session } from '../../sim/disk/session.js';
 import { SystemCalls } from '../../sim/disk/system-calls.js';
 import { UsageError } from '../../core/usage-error.js';
-import { bufferOf, bytesOf, dataOf, descriptor, integer, objectOf, optionsOf, pathOf, timeOf } from './arguments.js';
+import { bufferOf, bytesOf, dataOf, descriptor, integer, optionsOf, pathOf, timeOf } from './arguments.js';
 import { appending, checkSignal, type Context, contentFunctions, UMASK } from './contents.js';
 import { copyFunctions } from './copies.js';
 import { Dir } from './directory.js';
 import { stateError } from './errors.js';
 import { FileHandle } from './file-handle.js';
-import { Forms, type Func, type StepsFunction } from './forms.js';
+import { Forms, type StepsFunction } from './forms.js';
 import { codeOf, nameFunctions } from './names.js';
+import { addCodeOverFiles } from './over-files.js';
 import { direntOf } from './stats.js';
 import type { Steps } from './steps.js';
 import { streamsOver } from './streams.js';
+import { temporaryFunctions } from './temporary.js';
 import { readTransfer, writeTransfer } from './transfers.js';
 import { watchFunctions } from './watching.js';
 import { FS_CONSTANTS } from '../linux/modules.js';
 
 /** What the file functions need of their process. */
-export interface FsProcess extends Partial<Pick<Context, 'umask' | 'readInput' | 'randomBytes' | 'warn'>> {
+export interface FsProcess extends Partial<Pick<Context, 'umask' | 'readInput' | 'randomBytes'>> {
   /** That of its simulated platform. Events of this disk run the callbacks, as the process that owns it. */
   readonly disk: Disk;
   /** For the times of files. */
@@ -54,7 +56,6 @@ export function simulatedFs({ disk, clock, workingDirectory, installed = {}, hol
   calls.install(TEMPORARY_DIRECTORY);
   calls.install(workingDirectory());
   for (const [path, content] of Object.entries(installed)) calls.install(path, dataOf(content, 'utf8'));
-  const warned = new Set<string>();
   const context: Context = {
     calls,
     absolute: (path: string): string => (path === '' || path.startsWith('/') ? path : `${workingDirectory()}/${path}`),
@@ -63,10 +64,6 @@ export function simulatedFs({ disk, clock, workingDirectory, installed = {}, hol
     umask: own.umask ?? (() => UMASK),
     readInput: own.readInput ?? (() => new Uint8Array()),
     randomBytes: own.randomBytes ?? ((length) => new Uint8Array(length)),
-    warn(message, type, code) {
-      if (!warned.has(code)) own.warn?.(message, type, code);
-      warned.add(code);
-    },
   };
   const contents = contentFunctions(context);
   const names = nameFunctions(context);
@@ -93,7 +90,23 @@ export function simulatedFs({ disk, clock, workingDirectory, installed = {}, hol
   /** Functions with the same arguments in all forms. */
   const onPaths: Readonly<Record<string, StepsFunction>> = {
     ...{ readFile, writeFile, appendFile, truncate, opendir, ...copies },
-    ...{ stat, lstat, statfs, access, chmod, chown, lchown, utimes, lutimes, mkdir, mkdtemp, readdir, unlink, rmdir, rm },
+    ...{
+      stat: unlessAbsent(stat),
+      lstat,
+      statfs,
+      access,
+      chmod,
+      chown,
+      lchown,
+      utimes,
+      lutimes,
+      mkdir,
+      mkdtemp,
+      readdir,
+      unlink,
+      rmdir,
+      rm,
+    },
     ...{ rename, link, symlink, readlink },
   };
   /** In the form of a promise, these are methods of a handle. */
@@ -113,7 +126,7 @@ export function simulatedFs({ disk, clock, workingDirectory, installed = {}, hol
 
   const closeThen = forms.withCallback(close);
   const existsNow = forms.immediate(exists);
-  const statNow = unlessAbsent(forms.immediate(stat));
+  const statNow = forms.immediate(unlessAbsent(stat));
   const { changes, ...watchers } = watchFunctions({
     disk,
     hold,
@@ -136,8 +149,7 @@ export function simulatedFs({ disk, clock, workingDirectory, installed = {}, hol
     writev: forms.vector('bytesWritten', contents.writev),
     writevSync: forms.immediate(contents.writev),
     close: (fd: unknown, callback: unknown = throwFailure) => closeThen(fd, callback),
-    statSync: statNow,
-    lstatSync: unlessAbsent(forms.immediate(lstat)),
+    lstatSync: forms.immediate(unlessAbsent(lstat)),
     exists: forms.withAnswer(exists),
     existsSync: (path: unknown) => {
       try {
@@ -152,6 +164,8 @@ export function simulatedFs({ disk, clock, workingDirectory, installed = {}, hol
     realpathSync: Object.assign(forms.immediate(realpath), { native: forms.immediate(nativeRealpath) }),
     openAsBlob: async (path: unknown, options?: { readonly type?: string }) =>
       new Blob([(await forms.run(readFile(path))) as Buffer<ArrayBuffer>], options),
+    openAsBlobSync: (path: unknown, options?: { readonly type?: string }) =>
+      new Blob([forms.immediate(readFile)(path) as Buffer<ArrayBuffer>], options),
     ...watchers,
     _toUnixTimestamp: (time: unknown) => timeOf(time, wallMicros()) / 1_000_000,
     ...constants,
@@ -190,8 +204,11 @@ export function simulatedFs({ disk, clock, workingDirectory, installed = {}, hol
     createWriteStream: (options: unknown) => createWriteStream(undefined, options),
   };
   const openHandle = forms.withPromise(open);
-  Object.assign(promises, {
-    open: async (...args: unknown[]) => new FileHandle(descriptor(await openHandle(...args)), handleFunctions),
+  const handleOf = (fd: number): FileHandle => new FileHandle(fd, handleFunctions);
+  const temporary = temporaryFunctions({ context, contents, names, forms, handleOf });
+  Object.assign(fs, temporary.fs);
+  Object.assign(promises, temporary.promises, {
+    open: async (...args: unknown[]) => handleOf(descriptor(await openHandle(...args))),
     readFile: forms.withPromise((target, options) => readFile(fileOf(target), options)),
     writeFile: (target: unknown, data: unknown, options?: unknown) => writePieces(fileOf(target), data, options),
     appendFile: async (target: unknown, data: unknown, options?: unknown) => writePieces(fileOf(target), data, appending(options)),
@@ -199,6 +216,7 @@ export function simulatedFs({ disk, clock, workingDirectory, installed = {}, hol
     realpath: forms.withPromise(nativeRealpath),
     constants: FS_CONSTANTS,
   });
+  addCodeOverFiles(fs, promises, workingDirectory);
   return fs as unknown as typeof nodeFs;
 }
 
@@ -209,10 +227,9 @@ const throwFailure = (error: unknown): void => {
 
 const constants = {
   constants: FS_CONSTANTS,
-  F_OK: nodeFs.constants.F_OK,
-  R_OK: nodeFs.constants.R_OK,
-  W_OK: nodeFs.constants.W_OK,
-  X_OK: nodeFs.constants.X_OK,
+  // Only macOS has them.
+  lchmod: undefined,
+  lchmodSync: undefined,
   Stats: nodeFs.Stats,
   Dirent: nodeFs.Dirent,
 };
@@ -224,14 +241,13 @@ const isPieces = (data: unknown): data is AsyncIterable<unknown> | Iterable<unkn
   typeof data === 'object' && data !== null && !ArrayBuffer.isView(data) && (Symbol.asyncIterator in data || Symbol.iterator in data);
 
 /** Returns undefined instead of the error that there is no file, if the options say so. */
-const unlessAbsent =
-  (stat: Func): Func =>
-  (path, options) => {
+const unlessAbsent = (stat: StepsFunction): StepsFunction =>
+  function* (path, options) {
     try {
-      return stat(path, options);
+      return yield* stat(path, options);
     } catch (error) {
       const absent = ['ENOENT', 'ENOTDIR'].includes(String(codeOf(error)));
-      if (absent && objectOf(options).throwIfNoEntry === false) return undefined;
+      if (absent && optionsOf(options).throwIfNoEntry === false) return undefined;
       throw error;
     }
   };

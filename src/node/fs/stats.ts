@@ -1,5 +1,5 @@
 /** Node's `Stats`, `BigIntStats`, `Dirent` and `StatFs` of simulated files. */
-import { Dirent, Stats } from 'node:fs';
+import { Dirent, Stats, statSync } from 'node:fs';
 import type { Micros } from '../../core/ports.js';
 import type { Entry, FileKind, Status } from '../../sim/disk/system-calls.js';
 import { FILE_MODES } from '../linux/constants.js';
@@ -35,20 +35,25 @@ const timesOf = ({ accessed, modified, changed, created }: Status): readonly (re
   ['birthtime', created],
 ];
 
+/** The keys under which Node keeps the nanoseconds within the second of each time, from which it makes `mtimeInstant` and the others. */
+const PARTIAL_NANOS = Object.getOwnPropertySymbols(statSync(process.execPath));
+
 export function statsOf(status: Status, bigint = false): Stats {
   const times = timesOf(status);
   if (bigint) return new BigIntStats(fieldsOf(status), times) as unknown as Stats; // as Node's own type of `stat` has it
-  // Newer versions of Node warn of the constructor.
+  // The constructor is deprecated, and warns.
   const stats = Object.assign(Object.create(Stats.prototype) as Stats, fieldsOf(status));
   for (const [name, micros] of times) Object.assign(stats, { [`${name}Ms`]: micros / 1_000 });
-  // They also make the dates when these are first read.
-  if ('atime' in stats) return stats;
-  for (const [name, micros] of times) Object.assign(stats, { [name]: new Date(Math.round(micros / 1_000)) });
+  for (const [at, key] of PARTIAL_NANOS.entries()) Object.assign(stats, { [key]: ((times[at]?.[1] ?? 0) % 1_000_000) * 1_000 });
   return stats;
 }
 
 class BigIntStats {
   declare readonly mode: bigint;
+  declare readonly atimeNs: bigint;
+  declare readonly mtimeNs: bigint;
+  declare readonly ctimeNs: bigint;
+  declare readonly birthtimeNs: bigint;
 
   constructor(fields: Readonly<Record<string, number>>, times: readonly (readonly [string, Micros])[]) {
     const values: Record<string, unknown> = {};
@@ -57,6 +62,19 @@ class BigIntStats {
     for (const [name, micros] of times) values[`${name}Ns`] = BigInt(micros) * 1_000n;
     for (const [name, micros] of times) values[name] = new Date(Math.floor(micros / 1_000));
     Object.assign(this, values);
+  }
+
+  get atimeInstant(): Temporal.Instant {
+    return new Temporal.Instant(this.atimeNs);
+  }
+  get mtimeInstant(): Temporal.Instant {
+    return new Temporal.Instant(this.mtimeNs);
+  }
+  get ctimeInstant(): Temporal.Instant {
+    return new Temporal.Instant(this.ctimeNs);
+  }
+  get birthtimeInstant(): Temporal.Instant {
+    return new Temporal.Instant(this.birthtimeNs);
   }
 
   isFile(): boolean {

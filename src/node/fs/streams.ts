@@ -32,7 +32,9 @@ export function streamsOver(functions: StreamFunctions, handleOf: (value: unknow
       if (options.fs !== undefined) throw stateError('ERR_METHOD_NOT_IMPLEMENTED', 'The FileHandle with fs method is not implemented');
       const own = {
         ...functions,
-        read: readOf(handle),
+        read: throughHandle(handle, 'read', 'bytesRead'),
+        write: throughHandle(handle, 'write', 'bytesWritten'),
+        writev: throughHandle(handle, 'writev', 'bytesWritten'),
         close: (_fd: number, done: (error?: Error | null) => void) => closeHandle(handle, done),
       };
       construct(Base, this, path, { ...options, fd: handle.fd, fs: own });
@@ -54,13 +56,13 @@ export function streamsOver(functions: StreamFunctions, handleOf: (value: unknow
 const construct = (Base: StreamConstructor, stream: unknown, path: unknown, options: Options): void =>
   unguarded(() => void Reflect.apply(Base, stream, [path, options]));
 
-/** Programs may replace `read` of a handle. */
-const readOf =
-  (handle: FileHandle) =>
+/** Programs may replace these methods of a handle. @param count the field of the result that has the number of bytes */
+const throughHandle =
+  (handle: FileHandle, method: 'read' | 'write' | 'writev', count: 'bytesRead' | 'bytesWritten') =>
   (_fd: number, ...args: unknown[]): void => {
-    const done = args.pop() as (error: unknown, count: number, buffer: unknown) => void;
-    handle.read(...args).then(
-      ({ bytesRead, buffer }) => process.nextTick(done, null, bytesRead, buffer),
+    const done = args.pop() as (error: unknown, count: unknown, buffer: unknown) => void;
+    (Reflect.apply(handle[method], handle, args) as Promise<object>).then(
+      (result) => process.nextTick(done, null, Reflect.get(result, count), args[0]),
       (error: unknown) => process.nextTick(done, error, 0, args[0]),
     );
   };

@@ -47,6 +47,7 @@ export function writeTransfer([buffer, second, third, fourth]: readonly unknown[
   if (offset > all.length) throw outOfRange('offset', `<= ${all.length}`, offset);
   if (length > all.length - offset) throw outOfRange('length', `<= ${all.length - offset}`, length);
   if (length < 0) throw outOfRange('length', '>= 0', length);
+  integer(length, 'length', 0, 2 ** 31 - 1);
   const { position } = given;
   return { buffer, bytes: all.subarray(offset, offset + length), position: typeof position === 'number' ? position : null };
 }

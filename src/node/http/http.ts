@@ -210,7 +210,7 @@ export function limitRequests(server: net.Server): () => void {
       socket.destroy();
     }
   }, own.connectionsCheckingInterval);
-  timer.unref();
+  own[timerKey] = timer.unref();
   return () => {
     clearInterval(timer);
     server.prependListener('listening', begins);

@@ -117,7 +117,8 @@ test('a client sees a killed server, and a timer of the test runner is not taken
 });
 
 test('gRPC with TLS between programs, which then end', async () => {
-  const env = { KEY: identity.key, CERTIFICATE: identity.cert };
+  const { key, cert } = await certificate('server');
+  const env = { KEY: key, CERTIFICATE: cert };
   const result = await resultOf(async (sim) => {
     await sim.host('server', '../fixtures/packages/grpc.js', { env }).listening();
     const client = sim.host('client', '../fixtures/packages/grpc-client.js', { env });

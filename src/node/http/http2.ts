@@ -10,7 +10,7 @@ import type { RunningProcess } from '../../core/environment.js';
 import { through } from '../../sim/guard/gate.js';
 import { peerOf } from '../net/addresses.js';
 import { changedInNode, override, symbolOf } from '../net/internals.js';
-import { simulateTls } from '../net/tls.js';
+import { simulateTls } from '../net/tls/server.js';
 import { HTTP_REQUEST, type RequestLog } from './http.js';
 import { whileArriving } from './http2-arrival.js';
 import { sendFilesFrom } from './http2-files.js';

@@ -13,6 +13,7 @@ import { separateGlobal } from './separate-global.js';
 import { unchangedCheck } from '../process/built-ins.js';
 import { afterRun, beginRun } from '../previous-run.js';
 import { findRoot } from '../call-sites.js';
+import { sourceInNode } from '../node-sources.js';
 
 /** What Node's own copy of undici exports. */
 export interface WebFetch {
@@ -108,8 +109,7 @@ const RUNS_MAX = 1_000;
 
 /** The source of undici as it is in this version of Node. */
 export function nodesSource(): string {
-  const { binding } = process as unknown as { binding(name: 'natives'): Readonly<Record<string, string>> };
-  const source = binding('natives')['internal/deps/undici/undici'];
+  const source = sourceInNode('internal/deps/undici/undici');
   if (source === undefined) throw new Error(`Node ${process.version} does not contain its source of fetch; use node:http`);
   return source;
 }

@@ -260,7 +260,6 @@ class ModuleRecord {
 
 export class EsModules {
   readonly #host: EsHost;
-  readonly #reading = new Map<string, Promise<void>>();
   readonly #records = new Map<string, ModuleRecord>();
   /** An asynchronous generator needs a microtask to reach its first `yield`. */
   #starting: unknown[] = [];
@@ -269,16 +268,10 @@ export class EsModules {
     this.#host = host;
   }
 
-  /** `import()`. Resolves to the namespace. @param read waits for a file that is not loaded yet */
-  async import(specifier: string, from: string, written?: WrittenImport, read?: () => Promise<void>): Promise<object> {
+  /** `import()`. Resolves to the namespace. */
+  async import(specifier: string, from: string, written?: WrittenImport): Promise<object> {
     await Promise.resolve();
     const id = this.#host.locate(specifier, from, written);
-    if (read !== undefined && id.startsWith('/') && !this.#records.has(id)) {
-      // Imports of one module end in their order.
-      const reading = this.#reading.get(id) ?? read();
-      this.#reading.set(id, reading);
-      await reading;
-    }
     const record = this.#linked(id);
     if (this.#starting.length > 0) await Promise.all(this.#starting);
     this.#starting = [];

@@ -101,10 +101,21 @@ export function commonJsText(path: string, source: string): ModuleText {
   return { text: `${start}${body?.toString() ?? code}\n})}`, map: () => mapOf(path, start, body ?? new (library('magic-string'))(code)) };
 }
 
+const PHASES = { defer: 'Node rejects `import defer`', source: '`import source` cannot be simulated; compile the file with WebAssembly' };
+
+/** The parser accepts them, and they would load as plain imports. */
+function rejectPhases(path: string, code: string, { body }: Program): void {
+  for (const statement of body) {
+    if (statement.type !== 'ImportDeclaration' || statement.phase === null) continue;
+    throw new SyntaxError(`${path}:${code.slice(0, statement.start).split('\n').length}: ${PHASES[statement.phase]}`);
+  }
+}
+
 /** Throws SyntaxError with file and line. */
 export function esModuleText(path: string, source: string): ModuleText {
   const code = withoutHashbang(source);
   const parsed = parse(path, code, 'module');
+  rejectPhases(path, code, parsed.program);
   const text = withOwnImport(code, parsed);
   for (const { start, end } of parsed.module.importMetas) text.update(start, end, `${RECORD}.meta`);
   return new Rewriting(code, text, parsed.program).result(path);

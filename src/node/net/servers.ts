@@ -13,7 +13,7 @@ import { errorNumber, normalized, override, type SocketAddress, socketAddress } 
 import { createSocketFile, findSocketFile, removeSocketFile } from './socket-files.js';
 import type { Closable } from './left-open.js';
 import { SocketHandle, type SocketHost } from './socket-handle.js';
-import { simulateTls } from './tls.js';
+import { simulateTls } from './tls/server.js';
 import { TEST_HOST } from '../../simulation-api/discovery.js';
 import { SYSTEM_ERRORS } from '../linux/system-errors.js';
 

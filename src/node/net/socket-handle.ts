@@ -109,7 +109,7 @@ function resetAndDestroy(this: net.Socket): net.Socket {
 export class SocketHandle implements TcpHandler {
   /** Set by Node. */
   reading = false;
-  onread: unknown;
+  onread: (() => void) | undefined;
   bytesRead = 0;
   bytesWritten = 0;
   readonly fd = -1;
@@ -133,6 +133,7 @@ export class SocketHandle implements TcpHandler {
   #connecting: ConnectRequest | undefined;
   /** The write that the send buffer has not taken yet. */
   #writing: WriteCallback | undefined;
+  #held: (readonly [bytes: Uint8Array, callback: WriteCallback])[] | undefined;
   /** What did not fit into the buffer of the option `onread`. */
   #rest: Uint8Array | undefined;
   #isReading = false;
@@ -186,8 +187,20 @@ export class SocketHandle implements TcpHandler {
     this.isPipe = typeof connection.local.port === 'string';
   }
 
+  /** Sends nothing until `releaseWrites`. */
+  holdWrites(): void {
+    this.#held = [];
+  }
+
+  releaseWrites(): void {
+    const held = this.#held ?? [];
+    this.#held = undefined;
+    for (const [bytes, callback] of held) this.write(bytes, callback);
+  }
+
   write(bytes: Uint8Array, callback: WriteCallback): void {
     const connection = this.#connection;
+    if (this.#held !== undefined) return void this.#held.push([bytes, callback]);
     if (connection === undefined || this.#isClosed) return callback(systemError(this.#isClosed ? 'EBADF' : 'EPIPE', 'write'));
     this.bytesWritten += bytes.length;
     this.#replies?.expect();
@@ -279,6 +292,8 @@ export class SocketHandle implements TcpHandler {
     this.#greet(bytes);
     const socket = this.#socket;
     if (socket === undefined || socket.destroyed) return;
+    // An agent of http drops an idle connection that gets data, so that no later request takes it for its response.
+    if (this.onread?.name === 'freeSocketOnReadGuard') return void socket.destroy();
     const own = inside(socket);
     own._unrefTimer();
     const buffer = own[keyOf('buffer')];
@@ -415,8 +430,9 @@ export class SocketHandle implements TcpHandler {
   }
 
   #closed(closed: (() => void) | undefined): void {
-    const writing = this.#writing;
+    const writing = this.#writing ?? this.#held?.[0]?.[1];
     this.#isClosed = true;
+    this.#held = undefined;
     this.#host.leftOpen?.delete(this);
     this.#endLookup?.('withdrawn');
     this.#replies?.closed();

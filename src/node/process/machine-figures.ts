@@ -1,6 +1,6 @@
 /** What `os` and `process` say about a simulated machine: the same everywhere, so that a program behaves in the same way on every real one. */
 import type { CpuInfo, NetworkInterfaceInfo, UserInfo } from 'node:os';
-import type { EventLoopUtilization } from 'node:perf_hooks';
+import { createHistogram, type EventLoopUtilization } from 'node:perf_hooks';
 import type { RunningProcess } from '../../core/environment.js';
 import { localeOf } from '../../sim/guard/zones.js';
 import { USER } from '../../sim/disk/attributes.js';
@@ -21,6 +21,12 @@ const networkInterface = (address: string, internal: boolean): NetworkInterfaceI
   internal,
   cidr: `${address}/${internal ? 8 : 16}`,
 });
+
+/** Over an empty histogram, whose own figures would be NaN or the largest number. */
+const NO_DELAY = {
+  ...{ min: 0, minBigInt: 0n, mean: 0, stddev: 0 },
+  ...{ enable: () => true, disable: () => true, [Symbol.dispose]: () => undefined },
+};
 
 /** By the names of the refusals that they replace. */
 export const FIGURES: Readonly<Record<string, (process: RunningProcess) => unknown>> = {
@@ -64,10 +70,5 @@ export const FIGURES: Readonly<Record<string, (process: RunningProcess) => unkno
   // Only loops on the clock take simulated time, so the event loop counts as never late.
   'performance.eventLoopUtilization': utilization,
   'perf_hooks.eventLoopUtilization': utilization,
-  'perf_hooks.monitorEventLoopDelay': () => ({
-    ...{ min: 0, max: 0, mean: 0, stddev: 0, exceeds: 0, count: 0 },
-    ...{ minBigInt: 0n, maxBigInt: 0n, exceedsBigInt: 0n, countBigInt: 0n, percentileBigInt: () => 0n },
-    ...{ percentiles: new Map([[100, 0]]), percentilesBigInt: new Map([[100, 0n]]) },
-    ...{ percentile: () => 0, enable: () => true, disable: () => true, reset: () => undefined },
-  }),
+  'perf_hooks.monitorEventLoopDelay': () => Object.defineProperties(createHistogram(), Object.getOwnPropertyDescriptors(NO_DELAY)),
 };

@@ -9,6 +9,7 @@ import { FORMATTING } from '../../sim/guard/console.js';
 import { NOT_PROVIDED, through, unguarded } from '../../sim/guard/gate.js';
 import { outputsOf } from './outputs.js';
 import { type OwnProcess, ownProcessOf } from './own-process.js';
+import { sessionStorageOf } from './session-storage.js';
 import { withUnixHeader } from '../linux/gzip-header.js';
 
 type View = (running: RunningProcess, call: Call) => unknown;
@@ -20,6 +21,7 @@ interface Kept {
   readonly warned: Set<string>;
   /** Targets of weak references. When the real collector runs depends on no seed, so here it never does. */
   readonly reachable: Set<unknown>;
+  sessionStorage?: object;
 }
 
 const kept = new Attached<RunningProcess, Kept>();
@@ -27,7 +29,7 @@ const timeStamps = new Attached<object, number>();
 const preparedContexts = new WeakSet<object>();
 
 function keptFor(running: RunningProcess): Kept {
-  const own = kept.get(running) ?? { blobs: new Map(), warned: new Set(), reachable: new Set() };
+  const own: Kept = kept.get(running) ?? { blobs: new Map(), warned: new Set(), reachable: new Set() };
   kept.set(running, own);
   return own;
 }
@@ -51,7 +53,7 @@ function withOption(args: readonly unknown[], at: number, name: string, value: (
 
 /** A context has built-ins of its own, which the guard does not know. It gets the guarded ones, unless the program has given it others. */
 const SHARE = `(shared, isGiven) => {
-  for (const name of ['Date', 'Intl']) {
+  for (const name of ['Date', 'Intl', 'Temporal']) {
     if (!isGiven(name)) Object.defineProperty(globalThis, name, { value: shared[name], writable: true, configurable: true });
   }
   if (!isGiven('Math')) Math.random = shared.Math.random;
@@ -97,12 +99,13 @@ function debuglog({ object }: OwnProcess, { args: [section, optimized] }: Call):
 }
 
 /** Node gives all other warnings only once in a thread, so whether a run gets them would depend on the runs before it. */
-const REPEATED_WARNING = /^MaxListenersExceededWarning$/;
+const REPEATED_WARNING = /^(?:MaxListenersExceeded|TimeoutOverflow)Warning$/;
 
 /** By the names of their rules in the guard. */
 export const OWN_VIEW: Readonly<Record<string, View>> = {
-  'process.emitWarning': ofProgram(({ object }, { args: [warning] }) => {
-    if (warning instanceof Error && REPEATED_WARNING.test(warning.name)) object.emitWarning(warning);
+  'process.emitWarning': ofProgram(({ object }, { args }) => {
+    const [warning, type] = args;
+    if (REPEATED_WARNING.test(String(warning instanceof Error ? warning.name : type))) Reflect.apply(object.emitWarning, object, args);
   }),
   // Streams compare their destination with these, and do not end them.
   'process.stdout': (running) => outputsOf(running).stdout,
@@ -154,6 +157,15 @@ export const OWN_VIEW: Readonly<Record<string, View>> = {
     const event = call.receiver as object;
     timeStamps.set(event, timeStamps.get(event) ?? performance.now());
     return timeStamps.get(event);
+  },
+  sessionStorage: (running) => (keptFor(running).sessionStorage ??= sessionStorageOf()),
+  'PerformanceObserver.observe'(running, { args }) {
+    const { type, entryTypes = [type] } = (args[0] ?? {}) as { readonly type?: string; readonly entryTypes?: readonly unknown[] };
+    // No collection happens in simulated time, so nothing is missing there.
+    for (const kind of entryTypes.filter((one) => one !== 'gc').map(String)) {
+      const text = `A PerformanceObserver gets no entries of the type '${kind}', which cannot be simulated. If the run depends on them, read marks and measures with performance.getEntries.`;
+      running.caveat({ id: `observer/${kind}`, text });
+    }
   },
   'FinalizationRegistry.register': () => undefined,
   WeakRef(running, call) {

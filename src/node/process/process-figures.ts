@@ -7,7 +7,7 @@ import { refuse } from '../refusals.js';
 import { MEMORY_BYTES, PROCESS_BYTES } from './machine-figures.js';
 
 /** Of the tool's own process: packages choose their features by them. The functions among them are guarded. */
-const SHARED = ['allowedNodeEnvironmentFlags', 'features', 'hrtime', 'memoryUsage', 'version', 'versions'];
+const SHARED = ['allowedNodeEnvironmentFlags', 'features', 'hrtime', 'memoryUsage', 'ref', 'unref', 'version', 'versions'];
 const USAGE = [
   'userCPUTime',
   'systemCPUTime',
@@ -30,13 +30,22 @@ const EVENTS = [
 /** `_getActiveHandles` and `_getActiveRequests` are absent instead, because packages such as prom-client call them if they exist. */
 const REFUSED = ['binding', '_linkedBinding', 'dlopen', 'execve'];
 
+/** Node's defaults. A program may change them, and no report is written. */
+const REPORT_SETTINGS = {
+  ...{ directory: '', filename: '', compact: false, signal: 'SIGUSR2', excludeEnv: false },
+  ...{ reportOnFatalError: false, reportOnSignal: false, reportOnUncaughtException: false },
+};
+
 /** The process is no superuser, so it can only stay who it is. */
+function notPermitted(syscall: string): never {
+  throw Object.assign(new Error('EPERM, Operation not permitted'), { errno: 1, code: 'EPERM', syscall });
+}
+
 const setId =
   (syscall: string) =>
   (id: unknown): void => {
     if (typeof id !== 'number' && typeof id !== 'string') throw wrongType('id', 'one of type number or string', id);
-    if (id !== USER && id !== 'node')
-      throw Object.assign(new Error('EPERM, Operation not permitted'), { errno: 1, code: 'EPERM', syscall });
+    if (id !== USER && id !== 'node') notPermitted(syscall);
   };
 
 const cpuUsage =
@@ -66,12 +75,14 @@ export function figuresOf(running: RunningProcess): object {
       setId,
     ),
     getgroups: () => [USER],
+    ...each(['initgroups', 'setgroups'], (name) => () => notPermitted(name)),
+    moduleLoadList: [],
     availableMemory: () => MEMORY_BYTES / 2,
     constrainedMemory: () => 0,
     resourceUsage: () => ({ ...each([...USAGE, ...EVENTS], () => 0), maxRSS: PROCESS_BYTES / 1_024 }),
     getActiveResourcesInfo: () => running.resources(),
     // Only Windows has `libUrl`.
     release: Object.fromEntries(Object.entries(globalThis.process.release).filter(([name]) => name !== 'libUrl')),
-    report: { writeReport: refused('report.writeReport') },
+    report: { ...REPORT_SETTINGS, writeReport: refused('report.writeReport') },
   };
 }

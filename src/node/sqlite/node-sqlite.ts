@@ -60,5 +60,7 @@ export function sqliteOf(sqlite: Sqlite, process: RunningProcess, files: typeof 
   const backup = (): never => {
     throw refusalOf(process, "SQLite's backup");
   };
-  return { ...sqlite, DatabaseSync: OwnDatabaseSync, backup };
+  // The class has two names.
+  const members = Object.entries(sqlite).map(([name, member]) => [name, member === sqlite.DatabaseSync ? OwnDatabaseSync : member]);
+  return { ...Object.fromEntries(members), backup };
 }

@@ -244,7 +244,7 @@ const nodeCrypto: Record<string, Rule> = {
   randomFillSync,
   randomFill,
   randomUUID: randomUuid,
-  randomUUIDv7: served('crypto.randomUUIDv7', BYTES, ({ ambient }) => uuidV7(ambient)),
+  randomUUIDv7: served('crypto.randomUUIDv7', BYTES, ({ ambient }) => uuidV7(ambient), areWrongForUuid),
   ...eachRule(FRESH_KEYS, (name) => freshKey(`crypto.${name}`)),
   // With a length it creates a prime, with a prime it creates nothing.
   createDiffieHellman: { ...freshKey('crypto.createDiffieHellman'), passes: ([prime]) => typeof prime !== 'number' },

@@ -225,7 +225,12 @@ export const clockSections: readonly Section[] = [
   }),
   // The platform would report the garbage collections of the whole machine, at real times.
   rules('PerformanceObserver.prototype', () => classPrototype('perf_hooks', 'PerformanceObserver'), {
-    observe: { kind: 'served', api: 'PerformanceObserver.observe', remedy: EMIT, serve: () => undefined },
+    observe: {
+      kind: 'served',
+      api: 'PerformanceObserver.observe',
+      remedy: EMIT,
+      serve: (call) => void call.ambient.provide?.('PerformanceObserver.observe', call),
+    },
   }),
   rules('process', () => globalObject('process'), { hrtime, uptime: uptime('process.uptime') }),
   rules('os', () => builtin('os'), { uptime: uptime('os.uptime') }),

@@ -5,7 +5,7 @@
  * instant given in numbers, UTC getters, ISO texts) is arithmetic and stays allowed.
  */
 import { readsClock } from './clock-reads.js';
-import { asObject, globalObject, globalValue, memberOf, type Rule, rules, type Serve } from './gate.js';
+import { asObject, globalObject, memberOf, type Rule, rules, type Serve } from './gate.js';
 import type { Section } from './swap.js';
 import { instantOf, offsetMillis, zoneOf as zoneOfProcess, zoneText } from './zones.js';
 import type { Ambient, Callable } from '../../core/ambient.js';
@@ -159,32 +159,24 @@ const dateMethods: Record<string, Rule> = {
   constructor: dateConstructor,
 };
 
-/** The part of `Temporal` (Node 26, browsers) that reads the clock or the local time zone. */
-interface TemporalLike {
-  readonly Instant: { fromEpochNanoseconds(nanos: bigint): { toZonedDateTimeISO(zone: unknown): ZonedLike } };
-}
-
-interface ZonedLike {
-  toPlainDateTime(): unknown;
-  toPlainDate(): unknown;
-  toPlainTime(): unknown;
-}
-
-function temporalRule(name: string, make: (zoned: (zone: unknown) => ZonedLike, zone: unknown, ambient: Ambient) => unknown): Rule {
+function temporalRule(
+  name: string,
+  make: (zoned: (zone: unknown) => Temporal.ZonedDateTime, zone: unknown, ambient: Ambient) => unknown,
+): Rule {
   return {
     kind: 'served',
     api: `Temporal.Now.${name}`,
     remedy: READ_CLOCK,
     serve: ({ ambient, args }) => {
-      const zoned = (zone: unknown) => instant(ambient).toZonedDateTimeISO(zone);
+      const zoned = (zone: unknown): Temporal.ZonedDateTime => instant(ambient).toZonedDateTimeISO(zone as string);
       return make(zoned, args[0] ?? zoneOfProcess(ambient), ambient);
     },
   };
 }
 
-function instant(ambient: Ambient): { toZonedDateTimeISO(zone: unknown): ZonedLike } {
-  const temporal = globalValue('Temporal') as TemporalLike;
-  return temporal.Instant.fromEpochNanoseconds(BigInt(ambient.wallMicros()) * 1000n);
+function instant(ambient: Ambient): Temporal.Instant {
+  readsClock(ambient);
+  return Temporal.Instant.fromEpochNanoseconds(BigInt(ambient.wallMicros()) * 1000n);
 }
 
 const temporalNow: Record<string, Rule> = {

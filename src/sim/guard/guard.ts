@@ -18,11 +18,13 @@ import { dateSections } from './dates.js';
 import { dispatcherSection } from './dispatchers.js';
 import { stopWatchingEscapes, watchEscapes } from './escapes.js';
 import { type AmbientUse, stopGuarding, globalObject, memberOf, syncImports, startGuarding } from './gate.js';
+import { histogramSections } from './histograms.js';
 import { localeSections } from './locale.js';
 import { outsideSections } from './outside.js';
 import { poolSections } from './pool.js';
 import { realDiskSection } from './real-disk.js';
 import { type Section, Swap } from './swap.js';
+import { terminalSections } from './terminal.js';
 import { timerSections } from './timers.js';
 import type { Ambient, GuardMode } from '../../core/ambient.js';
 
@@ -35,6 +37,8 @@ export const guardSections: readonly Section[] = [
   ...localeSections,
   ...timerSections,
   ...clockSections,
+  ...histogramSections,
+  ...terminalSections,
   ...chanceSections,
   ...poolSections,
   ...channelSections,

@@ -4,7 +4,7 @@
  * machine. Strict mode refuses such a default. It allows a call that names its locale and, for dates, its zone. The output for a named
  * locale still depends on the ICU data of the Node version.
  */
-import { isAdopting, type Rule, rules, type Serve, standIn } from './gate.js';
+import { asObject, globalObject, isAdopting, memberOf, type Rule, rules, type Serve, standIn } from './gate.js';
 import { wallMillis } from './dates.js';
 import type { Section } from './swap.js';
 import { localeOf, zoneOf } from './zones.js';
@@ -122,6 +122,22 @@ const intlDateTimeFormat: Record<string, Rule> = {
   },
 };
 
+/** These have their own zone, or none. */
+const TEMPORAL_UNZONED = [
+  'ZonedDateTime',
+  'PlainDate',
+  'PlainDateTime',
+  'PlainTime',
+  'PlainYearMonth',
+  'PlainMonthDay',
+  'Duration',
+] as const;
+
+const temporalText = (name: string, rule: (api: string) => Rule): Section =>
+  rules(`Temporal.${name}.prototype`, () => asObject(memberOf(memberOf(globalObject('Temporal'), name), 'prototype')), {
+    toLocaleString: rule(`Temporal.${name}.prototype.toLocaleString`),
+  });
+
 export const localeSections: readonly Section[] = [
   rules('Intl', () => Intl, intl),
   rules('Intl.DateTimeFormat.prototype', () => Intl.DateTimeFormat.prototype, intlDateTimeFormat),
@@ -130,6 +146,8 @@ export const localeSections: readonly Section[] = [
     toLocaleDateString: zoned('Date.prototype.toLocaleDateString'),
     toLocaleTimeString: zoned('Date.prototype.toLocaleTimeString'),
   }),
+  temporalText('Instant', zoned),
+  ...TEMPORAL_UNZONED.map((name) => temporalText(name, (api) => localeAt(0, api))),
   rules('Number.prototype', () => Number.prototype, { toLocaleString: localeAt(0, 'Number.prototype.toLocaleString') }),
   rules('BigInt.prototype', () => BigInt.prototype, { toLocaleString: localeAt(0, 'BigInt.prototype.toLocaleString') }),
   rules('String.prototype', () => String.prototype, {

@@ -12,6 +12,7 @@ import {
   functionKeys,
   globalObject,
   memberOf,
+  NOT_PROVIDED,
   prototypeOf,
   REFUSED_IMPORT,
   type Rule,
@@ -148,12 +149,21 @@ const providedAll = (owner: string, locate: () => object | undefined, names: rea
 const FETCH_CLASSES = ['Request', 'Response', 'Headers', 'FormData'] as const;
 const GLOBAL_THREADS = ['Worker', 'SharedWorker'] as const;
 const GLOBAL_FRAMES = ['requestAnimationFrame', 'cancelAnimationFrame', 'requestIdleCallback', 'cancelIdleCallback'] as const;
-const GLOBAL_STORES = ['localStorage', 'sessionStorage', 'indexedDB', 'caches', 'cookieStore'] as const;
+const GLOBAL_STORES = ['localStorage', 'indexedDB', 'caches', 'cookieStore'] as const;
 
-/** Simulated processes have no browser storage, like the Node versions without it. Programs that check for it find none. */
+/** Simulated processes have no lasting browser storage, like Node without its flag. Programs that check for it find none. */
 function absent(api: string): Rule {
   return { kind: 'served', api, remedy: DISK, reads: true, serve: () => undefined };
 }
+
+const sessionStorage: Rule = {
+  ...absent('sessionStorage'),
+  kind: 'served',
+  serve(call) {
+    const own = call.ambient.provide?.('sessionStorage', call);
+    return own === NOT_PROVIDED ? undefined : own;
+  },
+};
 
 /**
  * `Atomics.wait` and its asynchronous counterpart. Only calls that would wait are refused. Calling the original with a time-out of 0 shows
@@ -225,6 +235,18 @@ const MACHINE_FIGURES = [
   'setPriority',
 ];
 
+/** They read the clock, the time zone and files. */
+export const ZIP_MEMBERS = [
+  'ZipEntry',
+  'ZipFile',
+  'ZipBuffer',
+  'createZipArchive',
+  'createZipArchiveSync',
+  'zipFiles',
+  'getMaxZipContentSize',
+  'setMaxZipContentSize',
+] as const;
+
 const HEAP_FIGURES = [
   'getHeapStatistics',
   'getHeapSpaceStatistics',
@@ -233,7 +255,22 @@ const HEAP_FIGURES = [
   'getHeapSnapshot',
   'writeHeapSnapshot',
   'queryObjects',
+  'setHeapSnapshotNearHeapLimit',
+  'setHeapProfileNearHeapLimit',
+  'startCpuProfile',
+  'startHeapProfile',
+  'GCProfiler',
+  'takeCoverage',
+  'stopCoverage',
 ];
+
+/** OpenSSL would open such a URL on the real machine. */
+const keyFromUrl = (name: string): Rule => ({
+  kind: 'refused',
+  api: `crypto.${name} with a URL`,
+  remedy: 'read the file, and pass its content',
+  passes: ([key]) => !(key instanceof URL || memberOf(key, 'key') instanceof URL),
+});
 
 export const outsideSections: readonly Section[] = [
   rules('globalThis', () => globalThis, {
@@ -241,6 +278,7 @@ export const outsideSections: readonly Section[] = [
     ...refusedAll('', GLOBAL_THREADS, 'use a node of the scenario'),
     ...refusedAll('', GLOBAL_FRAMES, 'use platform.clock.after'),
     ...eachRule(GLOBAL_STORES, absent),
+    sessionStorage,
     ...eachRule(FETCH_CLASSES, (name) => provided(name, true)),
   }),
   ...outsideModules.map(wholeModule),
@@ -253,7 +291,7 @@ export const outsideSections: readonly Section[] = [
   rules('http.OutgoingMessage.prototype', () => classPrototype('http', 'OutgoingMessage'), {
     _storeHeader: provided('http.OutgoingMessage._storeHeader'),
   }),
-  rules('tls', () => builtin('tls'), { TLSSocket: provided('tls.TLSSocket') }),
+  providedAll('tls', () => builtin('tls'), ['TLSSocket', 'createSecureContext']),
   rules('http', () => builtin('http'), { globalAgent: provided('http.globalAgent', true) }),
   rules('https', () => builtin('https'), { globalAgent: provided('https.globalAgent', true) }),
   methods('dgram', 'Socket', ['bind', 'bindSync', 'connect', 'connectSync', 'send'], NETWORK),
@@ -282,7 +320,13 @@ export const outsideSections: readonly Section[] = [
   rules('worker_threads', () => builtin('worker_threads'), { locks: provided('navigator.locks', true) }),
   providedAll('util', () => builtin('util'), ['parseArgs', 'deprecate', 'debuglog', 'debug']),
   providedAll('util', () => builtin('util'), ['getSystemErrorMap', 'getSystemErrorName', 'getSystemErrorMessage']),
+  providedAll('util', () => builtin('util'), ['debounce', 'throttle']),
   providedAll('zlib', () => builtin('zlib'), ['gzipSync']),
+  rules(
+    'zlib',
+    () => builtin('zlib'),
+    eachRule(ZIP_MEMBERS, (name) => provided(`zlib.${name}`, true)),
+  ),
   providedAll('vm', () => builtin('vm'), ['createContext']),
   providedAll('vm.Script', () => classPrototype('vm', 'Script'), ['runInContext']),
   providedAll('URL', () => globalObject('URL'), ['createObjectURL', 'revokeObjectURL']),
@@ -293,4 +337,10 @@ export const outsideSections: readonly Section[] = [
   providedAll('FinalizationRegistry', () => FinalizationRegistry.prototype, ['register']),
   rules('globalThis', () => globalThis, { WeakRef: provided('WeakRef') }),
   rules('v8', () => builtin('v8'), refusedAll('v8.', HEAP_FIGURES, MACHINE)),
+  rules('vm', () => builtin('vm'), refusedAll('vm.', ['measureMemory'], MACHINE)),
+  rules('util', () => builtin('util'), refusedAll('util.', ['setTraceSigInt'], OWN_PROCESS)),
+  rules('crypto', () => builtin('crypto'), {
+    ...refusedAll('crypto.', ['setEngine', 'setFips', 'secureHeapUsed'], 'leave the call out in tests: all hosts share one OpenSSL'),
+    ...eachRule(['createPrivateKey', 'createPublicKey'], keyFromUrl),
+  }),
 ];

@@ -2,7 +2,7 @@
  * Timers of simulated processes: the global functions, `node:timers`, `node:timers/promises` and `AbortSignal.timeout`, all on the
  * simulated monotonic clock. On every platform the handles have the methods of Node's, because the programs are written for Node.
  */
-import { builtin, globalObject, globalValue, memberOf, prototypeOf, type Rule, rules } from './gate.js';
+import { builtin, globalObject, memberOf, prototypeOf, type Rule, rules, type Serve } from './gate.js';
 import type { Section } from './swap.js';
 import { delayMillis, Immediate, Timeout, timerWithNumber } from './timer-handles.js';
 import type { Ambient, Callable } from '../../core/ambient.js';
@@ -165,18 +165,27 @@ const timers: Record<string, Rule> = {
   clearImmediate: clearTimer('clearImmediate', Immediate),
 };
 
+const nodesScheduler = (): unknown => memberOf(builtin('timers/promises'), 'scheduler');
+
+/** Node itself rejects another receiver. */
+const ofScheduler =
+  (serve: Serve): Serve =>
+  (call) =>
+    call.receiver === nodesScheduler() ? serve(call) : Reflect.apply(call.original, call.receiver, call.args);
+
 const scheduler: Record<string, Rule> = {
   wait: {
     kind: 'served',
     api: 'scheduler.wait',
     remedy: SLEEP,
-    serve: ({ ambient, args: [millis, options] }) => wait(ambient, timeout, millis, undefined, options),
+    passes: (args) => areWrong(args[1]),
+    serve: ofScheduler(({ ambient, args: [millis, options] }) => wait(ambient, timeout, millis, undefined, options)),
   },
   yield: {
     kind: 'served',
     api: 'scheduler.yield',
     remedy: 'use platform.clock.sleep(0)',
-    serve: ({ ambient }) => wait(ambient, immediate, 0, undefined, undefined),
+    serve: ofScheduler(({ ambient }) => wait(ambient, immediate, 0, undefined, undefined)),
   },
 };
 
@@ -201,6 +210,6 @@ export const timerSections: readonly Section[] = [
   rules('globalThis', () => globalThis, timers),
   rules('timers', () => builtin('timers'), timers),
   rules('timers/promises', () => builtin('timers/promises'), promised),
-  rules('scheduler', () => prototypeOf(memberOf(builtin('timers/promises'), 'scheduler') ?? globalValue('scheduler')), scheduler),
+  rules('scheduler', () => prototypeOf(nodesScheduler()), scheduler),
   rules('AbortSignal', () => globalObject('AbortSignal'), abortSignal),
 ];
