@@ -101,7 +101,7 @@ test('two reads of Temporal.Now differ in some seed', async () => {
 });
 
 test('a throttle and a histogram count simulated time', async () => {
-  const [seconds, delta] = await resultOf(async (sim) => {
+  const [seconds, delta] = await resultOf(async () => {
     const histogram = process.getBuiltinModule('perf_hooks').createHistogram();
     const send = process.getBuiltinModule('util').throttle(() => histogram.recordDelta(), 1, 20_000);
     const start = Date.now();

@@ -31,7 +31,7 @@ function withCaveats(running: RunningProcess, name: string, nodes: object): obje
     const noting: ProxyHandler<Callable> = {
       apply(target, receiver, args) {
         note();
-        return Reflect.apply(target, receiver, args) as unknown;
+        return Reflect.apply(target, receiver, args);
       },
       construct(target, args, newTarget) {
         note();
