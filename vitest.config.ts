@@ -4,7 +4,7 @@ import { WITHOUT_CALL_COUNTS } from './src/servers/postgres/engine/compiler-flag
 import { CostliestFiles } from './tools/suite/costliest-files.js';
 import { NoSkips } from './tools/suite/skips.js';
 import { mayHaveTests, needsOwnProcess, testFiles, type Tier, tierOfFile } from './tools/suite/tiers.js';
-import { writerThreadPlugin } from './tools/suite/writer-thread-plugin.js';
+import { threadPlugin } from './tools/suite/thread-plugin.js';
 
 /** They use `dist/` as a user's project does, and read what a user would see. */
 const BUILT_TESTS = ['{runner,tools/manual}/**/*.command.test.ts', 'examples/**/*.test.ts'];
@@ -101,7 +101,7 @@ function configurationsOf(mode: string): TestProjectConfiguration[] {
     const taken = projects.slice(0, nth).flatMap(({ include }) => include);
     const exclude = ['**/node_modules/**', 'dist/**', ...otherTiers, ...taken];
     const setupFiles = [CPU_TIME, ...('setupFiles' in project ? project.setupFiles : [])];
-    return { plugins: [writerThreadPlugin()], test: { ...COMMON, ...project, ...selection, env, exclude, setupFiles } };
+    return { plugins: [threadPlugin()], test: { ...COMMON, ...project, ...selection, env, exclude, setupFiles } };
   });
 }
 

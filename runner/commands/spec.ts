@@ -1,12 +1,11 @@
 /** `spec`: checks the TLA+ specs, and installs TLC. */
 import type { InferredOptionTypes } from 'yargs';
 import { EXIT } from '../../src/core/run.js';
-import { counted, printableLines } from '../../reports/text.js';
+import { counted, grouped, printableLines } from '../../reports/text.js';
 import { parseDuration } from './duration.js';
 import { JSON_FLAG, once, oneOf } from './flags.js';
 import { interruptible } from '../signals/interrupt.js';
 import { type CheckAllOptions, type CheckRow, checkSpecs, type EngineChoice, ENGINES } from '../spec-checking/model-checkers/check-all.js';
-import { isFalseAssertion, needsTlc } from '../spec-checking/model-checkers/embedded.js';
 import { errorTraceText } from '../spec-checking/model-checkers/error-trace.js';
 import { InstallError, installTlc, TLC_RELEASE } from '../spec-checking/model-checkers/install-tlc.js';
 import { ModelCheckError } from '../spec-checking/model-checkers/model-check-error.js';
@@ -21,6 +20,7 @@ import { specReplayCommand } from './spec-replay.js';
 import { specTraceCommand } from './spec-trace.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
+import { ProgressLines } from '../output/progress-lines.js';
 import type { Command, Help, NamedCommand } from './command.js';
 
 const CHECK_FLAGS = {
@@ -135,21 +135,25 @@ async function check(args: CheckArguments, signal: AbortSignal): Promise<number>
     ...(args['tlc-jar'] === undefined ? {} : { jar: args['tlc-jar'] }),
     library: isOwn ? await libraryOf(args.library ?? []) : [],
   };
-  const options = { tlc, bounds: { ...DEFAULT_BOUNDS, seconds }, signal };
+  const lines = new ProgressLines(args.json === true, { isSearch: true });
+  const onProgress: CheckAllOptions['onProgress'] = (config, { states, waiting, depth }) =>
+    lines.doing(() => `${config}: ${grouped(states)} states, depth ${depth}, ${grouped(waiting)} still to explore`);
+  // Only time and memory limit a check.
+  const options = { tlc, bounds: { ...DEFAULT_BOUNDS, seconds, states: Number.POSITIVE_INFINITY }, signal, onProgress };
   let isFirst = true;
   const onRow = (row: CheckRow): void => {
+    lines.end();
     if (args.json) return;
     if (isFirst) printText(line(HEADINGS));
     isFirst = false;
     printText(line(cells(row)));
     const { counterexample, ok } = row;
-    if (isOwn && isRefused(row) && row.engine === 'embedded' && !isFalseAssertion(row.note))
-      printText('   The embedded engine does not know all of TLA+; --engine tlc checks the module with TLC.\n');
-    if (isOwn && row.error === 'states-bound') printText('   --engine tlc has no bound on states.\n');
+    if (isOwn && needsTlc(row)) printText('   --engine tlc checks the module with TLC.\n');
     if (counterexample !== null && (!ok || args.counterexamples === true)) printText(printableLines(errorTraceText(counterexample)));
   };
   const isOpen = isOwn && wish === undefined && engine === 'embedded';
-  const rows = isOpen ? await withEitherEngine(specs, options) : await checkSpecs(specs, engine, { ...options, onRow });
+  const checking = isOpen ? withEitherEngine(specs, options, () => lines.end()) : checkSpecs(specs, engine, { ...options, onRow });
+  const rows = await checking.finally(() => lines.end());
   if (isOpen) rows.forEach(onRow);
   const failed = rows.filter(({ ok }) => !ok);
   if (args.json) printJson(jsonDocument({ results: rows }));
@@ -168,12 +172,21 @@ async function check(args: CheckArguments, signal: AbortSignal): Promise<number>
 /** Whether the engine could not read or evaluate the model, and did not just reach a bound. */
 const isRefused = ({ error }: CheckRow): boolean => error !== undefined && !error.endsWith('-bound');
 
-/** TLC gets what the embedded engine refuses or cannot finish, if the machine has it. */
-async function withEitherEngine(specs: readonly Spec[], options: CheckAllOptions): Promise<readonly CheckRow[]> {
+/** TLC keeps its states on disk, so it may finish where memory has run out. */
+const needsTlc = ({ engine, error }: CheckRow): boolean =>
+  engine === 'embedded' && (error === 'unsupported' || error === 'memory-bound' || error === 'engine-failed');
+
+/**
+ * TLC gets a model without a verdict, if the machine has it and time was not the reason. If TLC finds an error in the spec too, the first
+ * message stays, so that it is the same on every machine.
+ */
+async function withEitherEngine(specs: readonly Spec[], options: CheckAllOptions, onEnd: () => void): Promise<readonly CheckRow[]> {
   const rows = await checkSpecs(specs, 'embedded', options);
-  if (rows.every(({ verdict }) => verdict !== 'error')) return rows;
+  onEnd();
+  if (rows.every(({ error }) => error === undefined || error === 'time-bound')) return rows;
   try {
-    return await checkSpecs(specs, 'tlc', options);
+    const ofTlc = await checkSpecs(specs, 'tlc', options);
+    return ofTlc.some(isRefused) && !rows.some(needsTlc) ? rows : ofTlc;
   } catch (error) {
     if (error instanceof ModelCheckError && error.environment && options.tlc?.jar === undefined) return rows;
     throw error;
@@ -194,10 +207,10 @@ function chosen(
   if (rest.length > 0) throw new UsageError(`a module of your own is checked alone; leave out ${rest.join(', ')}`);
   const model = readModel(file, config);
   const spec = specOf(model);
-  const why = needsTlc(model) ?? (spec.good.parsed.engine === 'tlc' ? `${model.configName} has the line 'engine: tlc'` : undefined);
-  if (why !== undefined && wish !== undefined && wish !== 'tlc')
-    throw new UsageError(`${why}, which only TLC can check; leave out --engine ${wish}`);
-  return { specs: [spec], engine: why === undefined ? (wish ?? 'embedded') : 'tlc', isOwn: true };
+  const isForTlc = spec.good.parsed.engine === 'tlc';
+  if (isForTlc && wish !== undefined && wish !== 'tlc')
+    throw new UsageError(`${model.configName} has the line 'engine: tlc'; remove it, or leave out --engine ${wish}`);
+  return { specs: [spec], engine: isForTlc ? 'tlc' : (wish ?? 'embedded'), isOwn: true };
 }
 
 async function install({ from, json }: InstallArguments, signal: AbortSignal): Promise<void> {

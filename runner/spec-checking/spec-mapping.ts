@@ -13,7 +13,7 @@ import { loggedSteps, withCheckedState } from './logged-steps.js';
 import { joinedModel } from './model-checkers/joined-model.js';
 import { ModelCheckError } from './model-checkers/model-check-error.js';
 import { readModel } from './model-checkers/model-file.js';
-import { parseConfig } from './model-checkers/tla-config.js';
+import { NAMES_ARE_STRINGS, parseConfig } from './model-checkers/tla-config.js';
 
 /** The mapping of each result of `loadSpec`. */
 export const loadedMappings = new WeakMap<object, Mapping>();
@@ -62,13 +62,14 @@ export const namedMappings = ({ summary, specs = [], declaredIn }: Scenario, fil
 
 /** The model with strings for model values, because states and arguments are plain JSON, and without invariants, which could end the search. */
 function withStrings(model: Model): Model {
-  const { specification, init, next, constants, onlyTlc } = parseConfig(model.config, model.configName);
+  const { specification, init, next, constants, searchOptions } = parseConfig(model.config, model.configName);
   const quoted = constants.map((line) => line.replaceAll(MODEL_VALUE, (all, value?: string) => (value === undefined ? all : `"${value}"`)));
   const config = [
+    NAMES_ARE_STRINGS,
     ...(specification === undefined ? [`INIT ${init ?? 'Init'}`, `NEXT ${next ?? 'Next'}`] : [`SPECIFICATION ${specification}`]),
     ...(quoted.length === 0 ? [] : ['CONSTANTS', ...quoted.map((line) => `    ${line}`)]),
     'CHECK_DEADLOCK FALSE',
-    ...onlyTlc,
+    ...searchOptions,
     '',
   ].join('\n');
   return { ...model, config };

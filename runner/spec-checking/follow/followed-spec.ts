@@ -85,7 +85,7 @@ export function followedSpec(model: Model): FollowedSpec {
     initially: ofKind('initially'),
     invariants: [...config.invariants.map((name) => ({ name, formula: name })), ...ofKind('always')],
     actionProperties: ofKind('steps'),
-    dropped: [...config.onlyTlc, ...new Set(ofKind('other').map(({ name }) => `the temporal part of PROPERTY ${name}`))],
+    dropped: [...config.searchOptions, ...new Set(ofKind('other').map(({ name }) => `the temporal part of PROPERTY ${name}`))],
   };
 }
 

@@ -2,7 +2,7 @@
 import { embeddedChecker } from './embedded.js';
 import { type ErrorTrace, errorTraceOf } from './error-trace.js';
 import { ModelCheckError, type ModelCheckErrorCode } from './model-check-error.js';
-import { type Bounds, type CheckResult, DEFAULT_BOUNDS, type EngineName, type ModelChecker } from './model-checker.js';
+import { type Bounds, type CheckResult, DEFAULT_BOUNDS, type EngineName, type ModelChecker, type SearchProgress } from './model-checker.js';
 import { readSpecs, type Spec, type SpecConfig } from './spec-catalogue.js';
 import { findTlc, tlcChecker, type TlcWish } from './tlc.js';
 
@@ -39,6 +39,7 @@ export interface CheckAllOptions {
   readonly signal?: AbortSignal;
   /** Called for each row, in order. */
   readonly onRow?: (row: CheckRow) => void;
+  readonly onProgress?: (config: string, progress: SearchProgress) => void;
   /** How many configurations are checked at once. */
   readonly parallel?: number;
 }
@@ -112,7 +113,8 @@ export async function checkOne(checker: ModelChecker, spec: Spec, config: SpecCo
   const begun = performance.now();
   try {
     const { bounds = DEFAULT_BOUNDS, signal } = options;
-    const result = await checker.check(config.model, { bounds, ...(signal === undefined ? {} : { signal }) });
+    const onProgress = (progress: SearchProgress): void => options.onProgress?.(about.config, progress);
+    const result = await checker.check(config.model, { bounds, onProgress, ...(signal === undefined ? {} : { signal }) });
     const { verdict, invariant = null, distinctStates, depth, seconds } = result;
     const ok = verdict === about.expected && invariant === about.expectedInvariant;
     const counterexample = verdict === 'holds' ? null : errorTraceOf(result);
@@ -148,9 +150,12 @@ function unexpected(about: { readonly expected: string; readonly expectedInvaria
 export function compared(rows: readonly CheckRow[]): readonly CheckRow[] {
   const [first, second] = rows;
   if (first === undefined || second === undefined || rows.some(({ verdict }) => verdict === 'skipped')) return rows;
+  if (first.error === 'unsupported') return rows;
   const compare: ('verdict' | 'invariant' | 'distinctStates' | 'depth')[] =
     first.verdict === 'holds' ? ['verdict', 'distinctStates', 'depth'] : ['verdict', 'invariant', 'depth'];
-  const differing = compare.filter((key) => first[key] !== second[key]);
+  // TLC names a part of a property by its position.
+  const isPosition = rows.some(({ invariant }) => invariant?.startsWith('line ') === true);
+  const differing = compare.filter((key) => first[key] !== second[key] && !(key === 'invariant' && isPosition));
   if (differing.length === 0) return rows;
   const note = `the engines disagree: ${differing.map((key) => `${key} ${first[key]} (${first.engine}), ${second[key]} (${second.engine})`).join('; ')}`;
   return rows.map((row) => ({ ...row, ok: false, note: [row.note, note].filter((one) => one !== '').join('; ') }));

@@ -34,3 +34,6 @@ export class ModelCheckError extends Error {
     return ['jar-missing', 'jar-invalid', 'java-missing', 'java-too-old'].includes(this.code);
   }
 }
+
+export const memoryBound = (megabytes: number): ModelCheckError =>
+  new ModelCheckError('memory-bound', `the embedded model checker needs more than ${megabytes} MB; check a smaller model`);

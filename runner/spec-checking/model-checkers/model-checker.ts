@@ -22,6 +22,15 @@ export interface CheckOptions {
   readonly signal?: AbortSignal;
   /** Leaves `trace` empty, which saves time. */
   readonly traceless?: boolean;
+  /** The embedded engine calls it every few thousand states. */
+  readonly onProgress?: (progress: SearchProgress) => void;
+}
+
+export interface SearchProgress {
+  readonly states: number;
+  /** The states whose steps are still to be found. */
+  readonly waiting: number;
+  readonly depth: number;
 }
 
 export interface TraceStep {
@@ -56,7 +65,7 @@ export interface ModelChecker {
 
 export interface GraphExplorer extends ModelChecker {
   /**
-   * All reachable states and labelled steps. `Next` must be a list of actions, see `labelledModel`. Rejects with `ModelCheckError`, also
+   * All reachable states and labelled steps. `Next` must be a list of actions, see `actionsOf`. Rejects with `ModelCheckError`, also
    * when an invariant is violated, because the graph is incomplete then.
    */
   graph(model: Model, options?: CheckOptions): Promise<StateGraph>;

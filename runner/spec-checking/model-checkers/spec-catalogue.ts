@@ -67,8 +67,8 @@ function readSpec(path: string, folder: string, withVariants: boolean): Spec | u
     const config = readFileSync(join(path, file), 'utf8');
     const model: Model = { module, source, configName: file, config };
     const parsed = parseConfig(config, file);
-    if (parsed.onlyTlc.length > 0)
-      throw new UsageError(`specs/${folder}/${file} has ${parsed.onlyTlc[0]}, which makes the state graph incomplete; remove it`);
+    if (parsed.searchOptions.length > 0)
+      throw new UsageError(`specs/${folder}/${file} has ${parsed.searchOptions[0]}, which makes the state graph incomplete; remove it`);
     configs.push({ name, variant: name.slice(module.length + 1), parsed, model });
   }
   const good = configs.find(({ variant }) => variant === '');

@@ -22,7 +22,7 @@ test('reads the sections and the tags in comments', () => {
     invariants: ['TypeOK', 'NoSplitBrain', 'Third'],
     properties: [],
     checkDeadlock: false,
-    onlyTlc: [],
+    searchOptions: [],
     expects: 'NoSplitBrain',
   });
 });
@@ -35,7 +35,7 @@ test('checks deadlocks by default, and reads properties and the engine', () => {
 
 test('keeps what only TLC knows', () => {
   const lines = ['CONSTRAINT Small', 'SYMMETRY Perms', 'ACTION_CONSTRAINT A', 'VIEW v'];
-  expect(parseConfig(['SPECIFICATION Spec', ...lines, ''].join('\n'), 'A.cfg').onlyTlc).toEqual(lines);
+  expect(parseConfig(['SPECIFICATION Spec', ...lines, ''].join('\n'), 'A.cfg').searchOptions).toEqual(lines);
 });
 
 test('rejects a text without a keyword at its beginning', () => {

@@ -11,13 +11,23 @@ export interface TlaConfig {
   /** Each as in the file, such as `Bug = "None"`. */
   readonly constants: readonly string[];
   readonly checkDeadlock: boolean;
-  /** Constraints, symmetry and the like, which only TLC knows: `SYMMETRY Permutations`. The state graph is incomplete with most of them. */
-  readonly onlyTlc: readonly string[];
+  readonly constraints: readonly string[];
+  readonly actionConstraints: readonly string[];
+  readonly symmetry?: string;
+  readonly view?: string;
+  readonly postconditions: readonly string[];
+  /** Those five and `ALIAS` as they are written, such as `SYMMETRY Permutations`. The state graph is incomplete with most of them. */
+  readonly searchOptions: readonly string[];
   /** `\* expects: Name`: the invariant that must be violated. */
   readonly expects?: string;
   /** `\* engine: tlc`: only TLC can check it. */
   readonly engine?: string;
+  /** It has the line `NAMES_ARE_STRINGS`. */
+  readonly namesAreStrings?: true;
 }
+
+/** Marks a configuration whose model values were rewritten as strings. The embedded engine still compares them with any value. */
+export const NAMES_ARE_STRINGS = '\\* names: strings';
 
 const SECTION =
   /^(SPECIFICATION|INIT|NEXT|INVARIANTS?|PROPERT(?:Y|IES)|CONSTANTS?|CHECK_DEADLOCK|SYMMETRY|CONSTRAINTS?|ACTION_CONSTRAINTS?|VIEW|ALIAS|POSTCONDITIONS?)\b/;
@@ -25,7 +35,7 @@ const SECTION =
 /** A string, or a word that may begin a section in the middle of a line. */
 const WORD = /"[^"]*"|\w+/g;
 
-const ONLY_TLC = /^(?:SYMMETRY|VIEW|ALIAS|POSTCONDITIONS?|(?:ACTION_)?CONSTRAINTS?)$/;
+const SEARCH_OPTION = /^(?:SYMMETRY|VIEW|ALIAS|POSTCONDITIONS?|(?:ACTION_)?CONSTRAINTS?)$/;
 
 /** The configuration without its comments. Throws ModelCheckError for one that has no end. */
 export function bareConfig(text: string, name: string): string {
@@ -55,7 +65,7 @@ export function parseConfig(text: string, name: string): TlaConfig {
       throw new ModelCheckError('config', `${name} begins with '${rest}'; it must begin with a keyword such as SPECIFICATION`);
     current.push(rest);
   }
-  const words = (section: string): string[] => (sections.get(section) ?? []).flatMap((line) => line.split(/[\s,]+/));
+  const words = (section: string): string[] => (sections.get(section) ?? []).flatMap((line) => line.match(/[^\s,]+/g) ?? []);
   const one = (section: string): string | undefined => {
     const [first, second] = words(section);
     if (second === undefined) return first;
@@ -75,9 +85,15 @@ export function parseConfig(text: string, name: string): TlaConfig {
     properties: words('PROPERTY'),
     constants: sections.get('CONSTANT') ?? [],
     checkDeadlock: one('CHECK_DEADLOCK') !== 'FALSE',
-    onlyTlc: [...sections].flatMap(([section, lines]) => (ONLY_TLC.test(section) ? [`${section} ${lines.join(' ')}`] : [])),
+    constraints: [...words('CONSTRAINT'), ...words('CONSTRAINTS')],
+    actionConstraints: [...words('ACTION_CONSTRAINT'), ...words('ACTION_CONSTRAINTS')],
+    ...defined('symmetry', one('SYMMETRY')),
+    ...defined('view', one('VIEW')),
+    postconditions: [...words('POSTCONDITION'), ...words('POSTCONDITIONS')],
+    searchOptions: [...sections].flatMap(([section, lines]) => (SEARCH_OPTION.test(section) ? [`${section} ${lines.join(' ')}`] : [])),
     ...defined('expects', tag('expects')),
     ...defined('engine', tag('engine')),
+    ...(tag('names') === 'strings' && { namesAreStrings: true }),
   };
 }
 

@@ -7,14 +7,10 @@ import { mkdtemp, open, rm, stat, writeFile } from 'node:fs/promises';
 import { constants, tmpdir } from 'node:os';
 import { delimiter, join, resolve as absolute } from 'node:path';
 import { cacheFolder } from '../../files/cache-folder.js';
-import { labelSteps } from './embedded.js';
-import { type LabelledModel, withModelValues } from './labelled-model.js';
+import { actionsAlong } from './embedded.js';
 import { ModelCheckError } from './model-check-error.js';
 import { type CheckOptions, type CheckResult, DEFAULT_BOUNDS, type ModelChecker, type TraceStep } from './model-checker.js';
 import { fallbacksOf, type LibraryEntry } from './tla-library.js';
-import { admit } from './tla/admit.js';
-import { TlaSyntaxError } from './tla/tokens.js';
-import { TlaValueError } from './tla-value.js';
 import { bareConfig, parseConfig } from './tla-config.js';
 import { loopOf, messageOf, oneLine, parseFailure, parseOutput, parseState, TLC_CODE, type TlcOutput, traceOf } from './tlc-output.js';
 import type { ActionCall, Model } from '../../../src/core/tla.js';
@@ -103,8 +99,8 @@ export function tlcChecker(place: TlcPlace): ModelChecker {
   return {
     name: 'tlc',
     check: async (model, options = {}) => {
-      const labelled = options.traceless === true ? undefined : await namedSteps(model, options);
-      return inFolder((folder) => check(place, folder, model, labelled, options));
+      const result = await inFolder((folder) => check(place, folder, model, options));
+      return result.trace.length < 2 ? result : withArguments(result, model, options);
     },
   };
 }
@@ -112,17 +108,21 @@ export function tlcChecker(place: TlcPlace): ModelChecker {
 /** Names of steps only make a counterexample easier to read, so they may take little time. */
 const NAMING_SECONDS_MAX = 10;
 
-/** The model with arguments in the names of its steps, if the embedded engine is known to read it as TLC does. */
-async function namedSteps(model: Model, options: CheckOptions): Promise<LabelledModel | undefined> {
+/** Older versions of TLC print no arguments of actions. The evaluator finds them, if it can evaluate the spec. */
+async function withArguments(result: CheckResult, model: Model, options: CheckOptions): Promise<CheckResult> {
   const { bounds = DEFAULT_BOUNDS } = options;
-  // Temporal properties need the original specification, and the embedded engine reads only one module.
-  if (parseConfig(model.config, model.configName).properties.length > 0 || (model.others ?? []).length > 0) return undefined;
+  const { trace, loop } = result;
+  const back = loop?.action ? trace.slice(loop.to, loop.to + 1) : [];
+  const path = [...trace, ...back].map(({ state }) => state);
   try {
-    admit(model, 'graph');
-    return await labelSteps(model, { ...options, bounds: { ...bounds, seconds: Math.min(bounds.seconds, NAMING_SECONDS_MAX) } });
+    const actions = await actionsAlong(model, path, { ...options, bounds: { ...bounds, seconds: Math.min(bounds.seconds, NAMING_SECONDS_MAX) } });
+    return {
+      ...result,
+      trace: trace.map(({ state, action }, at) => ({ state, action: actions[at] ?? action })),
+      ...(loop && { loop: { ...loop, action: actions[trace.length] ?? loop.action } }),
+    };
   } catch (error) {
-    // TLC may check the model all the same, or explain the error better.
-    if (error instanceof ModelCheckError || error instanceof TlaSyntaxError || error instanceof TlaValueError) return undefined;
+    if (error instanceof ModelCheckError) return result;
     throw error;
   }
 }
@@ -136,15 +136,9 @@ export async function inFolder<T>(work: (folder: string) => Promise<T>): Promise
   }
 }
 
-async function check(
-  place: TlcPlace,
-  folder: string,
-  model: Model,
-  labelled: LabelledModel | undefined,
-  options: CheckOptions,
-): Promise<CheckResult> {
+async function check(place: TlcPlace, folder: string, model: Model, options: CheckOptions): Promise<CheckResult> {
   const begun = performance.now();
-  const output = await run(place, folder, labelled === undefined ? model : withModelValues(labelled).model, options, []);
+  const output = await run(place, folder, model, options, []);
   const seconds = (performance.now() - begun) / 1_000;
   const { distinctStates, depth } = figures(output);
   if (messageOf(output, TLC_CODE.success) !== undefined) {
@@ -161,7 +155,7 @@ async function check(
   const initially = messageOf(output, TLC_CODE.invariantViolatedInitially) ?? messageOf(output, TLC_CODE.propertyViolatedInitially);
   const trace: TraceStep[] =
     initially === undefined
-      ? traceOf(output).map(({ label, state }) => ({ action: label === undefined ? null : actionOf(label, labelled), state }))
+      ? traceOf(output).map(({ label, state }) => ({ action: label === undefined ? null : actionOf(label), state }))
       : [{ action: null, state: parseState(initially.text.slice(initially.text.indexOf('\n') + 1)) }];
   const violated = initially ?? messageOf(output, TLC_CODE.invariantViolated) ?? messageOf(output, TLC_CODE.actionPropertyViolated);
   // TLC names a part of a property by its position.
@@ -171,15 +165,15 @@ async function check(
   if (messageOf(output, TLC_CODE.deadlock) !== undefined) return { verdict: 'deadlock', ...found };
   if (messageOf(output, TLC_CODE.temporalViolated) !== undefined) {
     const { to, label } = loopOf(output, trace.length);
-    return { verdict: 'liveness', ...found, loop: { to, action: label === undefined ? null : actionOf(label, labelled) } };
+    return { verdict: 'liveness', ...found, loop: { to, action: label === undefined ? null : actionOf(label) } };
   }
   throw errorOf(output, model);
 }
 
 /** Older versions print only the definition of a step, newer ones also its arguments. */
-function actionOf(label: string, labelled: LabelledModel | undefined): ActionCall | null {
+function actionOf(label: string): ActionCall {
   const [, name = label] = /^(\w+)/.exec(label) ?? [];
-  return labelled === undefined ? { name, args: [], label } : (labelled.actions.get(name) ?? null);
+  return { name, args: [], label };
 }
 
 export function figures(output: TlcOutput): { readonly distinctStates: number; readonly depth: number } {

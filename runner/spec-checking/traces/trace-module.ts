@@ -14,7 +14,8 @@ import type { Mapping, Observation } from '../../../src/core/mapping.js';
 import { ModelCheckError } from '../model-checkers/model-check-error.js';
 import type { SpecConfig } from '../model-checkers/spec-catalogue.js';
 import type { StateGraph } from '../model-checkers/state-graph.js';
-import { initAndNext } from '../model-checkers/labelled-model.js';
+import { followedSpec } from '../follow/followed-spec.js';
+import { NAMES_ARE_STRINGS } from '../model-checkers/tla-config.js';
 import { joinedModel } from '../model-checkers/joined-model.js';
 import { graphStepsOf } from '../conformance/graph-steps.js';
 import { outlineOf } from '../model-checkers/tla/outline.js';
@@ -82,7 +83,7 @@ class StepNumbers {
 /** Throws ModelCheckError when no instance has an observation, because nothing would be checked. */
 export function traceModule(instances: readonly TracedInstance[], options: TraceModuleOptions): TraceModule {
   const { good, graph, mapping, invariants, suffix } = options;
-  const { module, source, configName } = good.model;
+  const { module, source, configName, others } = good.model;
   const name = `${module}Trace${suffix}`;
   const outline = outlineOf(source);
   const own: OwnName = (word) => (outline.words.has(word) ? own(`${word}_`) : word);
@@ -130,7 +131,7 @@ export function traceModule(instances: readonly TracedInstance[], options: Trace
     `${upcoming}(${at}) == IF ${at} < ${length} THEN ${own('Trace')}[${at} + 1] ELSE 0`,
     '',
     ...stepNumbers.definitions(own),
-    `${own('TraceInit')} == ${initAndNext(good.model, good.parsed)?.init} /\\ ${traceAt} = 0 /\\ ${traceNext} = ${upcoming}(0)`,
+    `${own('TraceInit')} == ${followedSpec(good.model).init} /\\ ${traceAt} = 0 /\\ ${traceNext} = ${upcoming}(0)`,
     '',
     `${own('BeginInstance')} ==`,
     ...graph.initial.map((id) => `    \\/ ${assignment(variables, graph.states[id])}`),
@@ -156,11 +157,12 @@ export function traceModule(instances: readonly TracedInstance[], options: Trace
     `${TRACE_INCOMPLETE} == ${[`${traceAt} < ${length}`, ...required.map((invariant) => `~${invariant}`)].join(' \\/ ')}`,
     '====',
   ].join('\n');
-  // The embedded engine reads only one module.
+  // Users get one file, which TLC reads wherever it is.
   const joined = joinedModel({ module: name, source: text, configName, config: '', others: [{ module, source }] });
   return {
     module: name,
     source: joined.source,
+    ...(others && { others }),
     configName: `${configName.slice(0, -'.cfg'.length)}Trace${suffix}.cfg`,
     config: `\\* expects: ${TRACE_INCOMPLETE}\n${configText(good, [...(isSearched ? [] : invariants), TRACE_INCOMPLETE], own)}`,
     places,
@@ -191,6 +193,7 @@ const assignment = (variables: readonly string[], state: TlaState | undefined): 
 
 const configText = ({ parsed }: SpecConfig, invariants: readonly string[], own: OwnName): string =>
   [
+    ...(parsed.namesAreStrings === true ? [NAMES_ARE_STRINGS] : []),
     `INIT ${own('TraceInit')}`,
     `NEXT ${own('TraceNext')}`,
     ...(parsed.constants.length === 0 ? [] : ['CONSTANTS', ...parsed.constants.map((constant) => `    ${constant}`)]),

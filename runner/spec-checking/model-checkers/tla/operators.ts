@@ -19,18 +19,30 @@ infix('=>', 1, 1);
 infix('<=> \\equiv ~> -+->', 2, 2);
 infix('/\\ \\/ \\land \\lor', 3, 3, true);
 infix('= # /= < > <= =< >= \\leq \\geq \\in \\notin \\subset \\subseteq \\supset \\supseteq \\prec \\succ \\preceq \\succeq', 5, 5);
+infix(':= ::= |- -| |= =| \\approx \\asymp \\cong \\doteq \\gg \\ll \\propto \\sim \\simeq', 5, 5);
+infix('\\sqsubset \\sqsubseteq \\sqsupset \\sqsupseteq', 5, 5);
+infix('\\cdot', 5, 14, true);
 infix('@@', 6, 6, true);
-infix(':>', 7, 7);
+infix(':> <:', 7, 7);
 infix('\\cup \\cap \\union \\intersect', 8, 8, true);
 infix('\\', 8, 8);
-infix('..', 9, 9);
+infix('.. ...', 9, 9);
+infix('!!', 9, 13);
+infix('## $ $$ ?? \\sqcap \\sqcup \\uplus', 9, 13, true);
+infix('\\wr', 9, 14);
 infix('+ ++ (+) \\oplus', 10, 10, true);
-infix('- --', 11, 11, true);
-infix('% %%', 10, 11);
+infix('- -- (-) \\ominus', 11, 11, true);
+infix('%', 10, 11);
+infix('%% | ||', 10, 11, true);
 infix('\\X \\times', 10, 13, true);
-infix('* \\o \\circ', 13, 13, true);
-infix('/ // \\div', 13, 13);
+infix('* ** & && \\o \\circ (.) \\odot (\\X) \\otimes \\bigcirc \\bullet \\star', 13, 13, true);
+infix('/ // \\div (/) \\oslash', 13, 13);
 infix('^ ^^', 14, 14);
+
+export const POSTFIX: readonly string[] = ['^+', '^*', '^#'];
+
+/** The name of `-` with one operand. */
+export const NEGATIVE = '-.';
 
 function prefix(names: string, low: number, high: number): void {
   for (const name of names.split(' ')) PREFIX.set(name, { name, low, high, isLeft: false, isPrefix: true });
@@ -57,5 +69,11 @@ const SAME: Readonly<Record<string, string>> = {
   '\\leq': '<=',
   '\\geq': '>=',
   '(+)': '\\oplus',
+  '(-)': '\\ominus',
+  '(.)': '\\odot',
+  '(/)': '\\oslash',
+  '(\\X)': '\\otimes',
+  '\\forall': '\\A',
+  '\\exists': '\\E',
 };
-export const sameName = (name: string): string => SAME[name] ?? name;
+export const sameName = (name: string): string => (Object.hasOwn(SAME, name) ? SAME[name] : undefined) ?? name;

@@ -1,7 +1,9 @@
 /** Reads a TLA+ module into a tree, by the rules of TLC for precedence and for lists of `/\` and `\/`. */
-import { INFIX, type Operator, PREFIX, sameName } from './operators.js';
-import { type Bound, type Declaration, type Definition, type Expression, type Module, partOf, type Unit } from './syntax.js';
-import { TlaSyntaxError, type Token, tokensOf } from './tokens.js';
+import { ModelCheckError } from '../model-check-error.js';
+import { INFIX, NEGATIVE, type Operator, POSTFIX, PREFIX, sameName } from './operators.js';
+import { afterFacts, afterProof } from './proofs.js';
+import { type Bound, type Declaration, type Definition, type Expression, type Instance, type Module, partOf, positionOf, type Unit } from './syntax.js';
+import { MODULE_END, TlaSyntaxError, type Token, tokensOf } from './tokens.js';
 
 const ASSUMPTIONS = ['ASSUME', 'ASSUMPTION'];
 /** TLC checks the names in these, and evaluates none. */
@@ -23,12 +25,20 @@ const KEYWORDS: ReadonlySet<string> = new Set([
 ]);
 const RULE = /^(?:-{4,}|={4,})$/;
 
-/** Throws TlaSyntaxError. */
-export const parseModule = (source: string): Module => new Parser(source).module();
+/** Throws ModelCheckError. */
+export function parseModule(name: string, source: string): Module {
+  try {
+    return new Parser(name, source).module();
+  } catch (error) {
+    if (!(error instanceof TlaSyntaxError)) throw error;
+    throw new ModelCheckError('parse', `${positionOf({ name, source }, error.offset)}: ${error.message}`);
+  }
+}
 
 const leaf = (form: Expression['form'], token: Token): Expression => ({ form, token, from: token.from, to: token.to, parts: [] });
 
 class Parser {
+  readonly #module: string;
   readonly #source: string;
   readonly #tokens: readonly Token[];
   readonly #end: Token;
@@ -36,7 +46,8 @@ class Parser {
   readonly #lists: number[] = [];
   #at = 0;
 
-  constructor(source: string) {
+  constructor(name: string, source: string) {
+    this.#module = name;
     this.#source = source;
     this.#tokens = tokensOf(source);
     this.#end = { text: 'the end', kind: 'end', from: source.length, to: source.length, column: -1 };
@@ -47,51 +58,99 @@ class Parser {
     this.#next();
     this.#take('MODULE');
     this.#next();
-    while (this.#here().kind !== 'end') {
+    while (!MODULE_END.test(this.#here().text)) {
+      if (this.#here().kind === 'end') throw this.#unexpected("the module's last line, ====");
       if (RULE.test(this.#here().text)) this.#next();
       else units.push(...this.#units());
     }
-    return { source: this.#source, tokens: this.#tokens, units };
+    return { name: this.#module, source: this.#source, tokens: this.#tokens, units };
   }
 
   #units(): readonly Unit[] {
-    this.#skip('LOCAL');
-    const { text, from, kind: tokenKind } = this.#here();
-    if (text === 'MODULE') throw new TlaSyntaxError('the embedded model checker cannot read a module in a module; use TLC', from);
+    const isLocal = this.#skip('LOCAL');
+    const { text, from } = this.#here();
+    if (text === 'MODULE') {
+      const position = positionOf({ name: this.#module, source: this.#source }, from);
+      throw new ModelCheckError('unsupported', `${position}: the embedded model checker lacks modules within modules`);
+    }
     const kind = DECLARATIONS.get(text);
     if (kind !== undefined) {
       this.#next();
       return this.#separated(() => this.#declaration(kind));
     }
-    if (this.#skip(...ASSUMPTIONS, ...THEOREMS)) {
-      const named = this.#here(1).text === '==' ? this.#definition() : undefined;
-      const body = named?.body ?? this.#expression();
-      return [named ?? [], { kind: ASSUMPTIONS.includes(text) ? 'assumption' : 'theorem', body } as const].flat();
+    if (this.#skip(...ASSUMPTIONS, ...THEOREMS)) return this.#statement(ASSUMPTIONS.includes(text) ? 'assumption' : 'theorem');
+    if (this.#skip('USE', 'HIDE')) {
+      this.#at = afterFacts(this.#tokens, this.#at);
+      return [];
     }
-    this.#refuseInstance();
-    if (tokenKind !== 'name') throw this.#unexpected('the next definition');
-    return [this.#definition()];
+    return [this.#is('INSTANCE') ? this.#instance(undefined, [], isLocal) : this.#definition(isLocal)];
   }
 
-  #refuseInstance(): void {
-    if (this.#is('INSTANCE')) throw new TlaSyntaxError('the embedded model checker cannot read INSTANCE; use TLC', this.#here().from);
+  /** An assumption or a theorem, and its definition if it has a name. Proofs and `ASSUME ... PROVE` are skipped. */
+  #statement(kind: 'assumption' | 'theorem'): readonly Unit[] {
+    const name = this.#here(1).text === '==' ? this.#name() : undefined;
+    this.#skip('==');
+    const isSequent = this.#is('ASSUME');
+    for (let open = 0; isSequent && this.#here().kind !== 'end'; ) {
+      const { text } = this.#next();
+      if (text === 'ASSUME') open++;
+      if (text === 'PROVE' && --open === 0) break;
+    }
+    const body = this.#expression();
+    this.#at = afterProof(this.#tokens, this.#at);
+    if (isSequent) return [];
+    const named: readonly Unit[] = name === undefined ? [] : [{ kind: 'operator', name, parameters: [], body, isLocal: false }];
+    return [...named, { kind, body }];
   }
 
-  /** `N` or `F(_, _)`. */
+  /** `N`, `F(_, _)`, `_ + _` or `_ ^+`. */
   #declaration(kind: Declaration['kind']): Declaration {
+    if (this.#skip('_')) return { kind, name: this.#next(), arity: this.#skip('_') ? 2 : 1 };
     const name = this.#name();
     return { kind, name, arity: this.#skip('(') ? this.#until(')', () => this.#take('_')).length : 0 };
   }
 
-  #definition(): Definition {
-    const name = this.#name();
+  #definition(isLocal: boolean): Definition | Instance {
+    const { name, parameters } = this.#head();
     const bounds = this.#skip('[') ? this.#until(']', () => this.#bound()) : undefined;
-    const parameters = this.#skip('(') ? this.#until(')', () => this.#declaration('parameter')) : [];
     this.#take('==');
-    this.#refuseInstance();
+    if (this.#is('INSTANCE')) return this.#instance(name, parameters, isLocal);
     const body = this.#expression();
-    if (bounds === undefined) return { kind: 'operator', name, parameters, body };
-    return { kind: 'function', name, parameters, body: { ...this.#node('function', name, [body]), bounds } };
+    if (bounds === undefined) return { kind: 'operator', name, parameters, body, isLocal };
+    return { kind: 'function', name, parameters, body: { ...this.#node('function', name, [body]), bounds }, isLocal };
+  }
+
+  /** `F`, `F(a, b)`, `a ++ b`, `a ^+` or `-. a`. */
+  #head(): Pick<Definition, 'name' | 'parameters'> {
+    const operand = (): Declaration => ({ kind: 'parameter', name: this.#name('the next definition'), arity: 0 });
+    if (this.#is('-') && this.#here(1).text === '.') {
+      const name = { ...this.#next(), text: NEGATIVE };
+      this.#next();
+      return { name, parameters: [operand()] };
+    }
+    const first = operand();
+    if (INFIX.has(this.#here().text) && this.#here(2).text === '==') return { name: this.#next(), parameters: [first, operand()] };
+    if (this.#is(...POSTFIX)) return { name: this.#next(), parameters: [first] };
+    return { name: first.name, parameters: this.#skip('(') ? this.#until(')', () => this.#declaration('parameter')) : [] };
+  }
+
+  #instance(name: Token | undefined, parameters: readonly Declaration[], isLocal: boolean): Instance {
+    this.#take('INSTANCE');
+    const module = this.#name('a module');
+    const substitution = (): readonly [Token, Expression] => {
+      const replaced = this.#next();
+      this.#take('<-');
+      return [replaced, this.#argument()];
+    };
+    return { kind: 'instance', name, parameters, module, substitutions: this.#skip('WITH') ? this.#separated(substitution) : [], isLocal };
+  }
+
+  /** An expression, or the symbol of an operator. */
+  #argument(): Expression {
+    const { text } = this.#here();
+    const isOperand = PREFIX.has(text) || text === '/\\' || text === '\\/';
+    const isSymbol = isOperand ? [',', ')'].includes(this.#here(1).text) : INFIX.has(text) || POSTFIX.includes(text);
+    return isSymbol ? leaf('name', this.#next()) : this.#expression();
   }
 
   #here(ahead = 0): Token {
@@ -149,8 +208,8 @@ class Parser {
 
   #unexpected(expected: string): TlaSyntaxError {
     const { text, from } = this.#here();
-    const why = 'this is a syntax error, or TLA+ that only TLC reads, such as a proof, a label or a new infix operator';
-    return new TlaSyntaxError(`expected ${expected}, but found '${text}'; ${why}`, from);
+    const hint = this.#lists.length > 0 && this.#ended() ? '; indent it to the right of the /\\ or \\/ that it belongs to' : '';
+    return new TlaSyntaxError(`expected ${expected}, but found '${text}'${hint}`, from);
   }
 
   /** An expression that ends with the last token that was read. */
@@ -166,9 +225,9 @@ class Parser {
       const operator = this.#ended() ? undefined : INFIX.get(token.text);
       if (operator === undefined || (after !== undefined && this.#endsAt(after, operator, token))) return left;
       this.#next();
-      if (left.form === 'infix' && sameName(token.text) === '\\X' && sameName(left.token.text) === '\\X')
-        throw new TlaSyntaxError('the embedded model checker reads a product of three sets as pairs of pairs; use TLC', token.from);
-      left = this.#node('infix', token, [left, this.#expression(operator)], left.from);
+      const isProduct = sameName(token.text) === '\\X';
+      const before = isProduct && left.form === 'product' ? left.parts : [left];
+      left = this.#node(isProduct ? 'product' : 'infix', token, [...before, this.#expression(operator)], left.from);
     }
   }
 
@@ -183,10 +242,10 @@ class Parser {
   #operand(): Expression {
     const token = this.#here();
     if (this.#ended()) throw this.#unexpected('an expression');
-    if (this.#is('/\\', '\\/')) return this.#list();
+    if (this.#is('/\\', '\\/', '\\land', '\\lor')) return this.#list();
     const operator = PREFIX.get(token.text);
     if (operator !== undefined) return this.#node('prefix', this.#next(), [this.#expression(operator)]);
-    if (this.#skip('\\A', '\\E', '\\AA', '\\EE', 'CHOOSE', 'LAMBDA')) {
+    if (this.#skip('\\A', '\\E', '\\forall', '\\exists', '\\AA', '\\EE', 'CHOOSE', 'LAMBDA')) {
       const bounds = this.#separated(() => this.#bound());
       const form = token.text === 'CHOOSE' ? 'choose' : token.text === 'LAMBDA' ? 'lambda' : 'quantifier';
       return { ...this.#node(form, token, [this.#after(':')]), bounds };
@@ -197,11 +256,14 @@ class Parser {
       return this.#node('case', token, this.#separated(arm, '[]').flat());
     }
     if (this.#skip('LET')) {
-      const definitions = [this.#definition()];
-      while (!this.#is('IN')) definitions.push(this.#definition());
-      return { ...this.#node('let', token, [this.#after('IN')]), definitions };
+      const units: Unit[] = [];
+      do units.push(...(this.#is('RECURSIVE') ? this.#units() : [this.#definition(false)]));
+      while (!this.#is('IN'));
+      return { ...this.#node('let', token, [this.#after('IN')]), units };
     }
-    return this.#suffixed(this.#atom());
+    const atom = this.#atom();
+    // A label means nothing to a model checker.
+    return atom.form === 'name' && this.#skip('::') ? this.#expression() : this.#suffixed(atom);
   }
 
   /** A list of `/\` or `\/` in one column. It ends at the first token that is not to the right of this column. */
@@ -250,8 +312,20 @@ class Parser {
       const subscript = this.#subscript('WF_');
       return this.#node('fairness', token, [this.#atom(), subscript]);
     }
-    this.#name('an expression');
-    return this.#node('name', token, this.#skip('(') ? this.#until(')', () => this.#expression()) : []);
+    return this.#qualified(this.#name('an expression'), true);
+  }
+
+  /** A name with its arguments, perhaps behind instances. Its first token has been read. */
+  #qualified(first: Token, takesArguments: boolean): Expression {
+    const path: Expression[] = [];
+    for (let token = first; ; token = this.#next()) {
+      const args = takesArguments && this.#skip('(') ? this.#until(')', () => this.#argument()) : [];
+      const name = { ...this.#node('name', token, args, first.from), path };
+      if (!this.#skip('!')) return token.kind === 'name' || INFIX.has(token.text) ? name : { ...name, form: 'subexpression' };
+      path.push(name);
+      // `Op!(1)` selects by arguments alone.
+      if (this.#is('(')) this.#at--;
+    }
   }
 
   #isSubscript(): boolean {
@@ -261,9 +335,8 @@ class Parser {
   /** The subscript is a part of the token that begins with this prefix, or follows it. */
   #subscript({ length }: string): Expression {
     const token = this.#next();
-    return token.text.length === length
-      ? this.#atom()
-      : leaf('name', { ...token, text: token.text.slice(length), from: token.from + length });
+    if (token.text.length === length) return this.#atom();
+    return this.#qualified({ ...token, text: token.text.slice(length), from: token.from + length }, false);
   }
 
   /** Indices, fields and primes. */
@@ -271,6 +344,7 @@ class Parser {
     for (let whole = atom; ; ) {
       const token = this.#here();
       if (this.#skip("'")) whole = this.#node('prime', token, [whole], atom.from);
+      else if (this.#skip(...POSTFIX)) whole = this.#node('postfix', token, [whole], atom.from);
       else if (this.#is('[', '.')) whole = this.#node('apply', token, [whole, this.#index()], atom.from);
       else return whole;
     }
@@ -305,10 +379,10 @@ class Parser {
       const fields = this.#separated(() => [leaf('label', this.#name()), this.#after(sign)]);
       return this.#closed(sign === ':' ? 'records' : 'record', token, fields.flat(), ']');
     }
-    if (this.#isBound()) {
-      const bounds = this.#separated(() => this.#bound());
-      return { ...this.#closed('function', token, [this.#after('|->')], ']'), bounds };
-    }
+    const begin = this.#at;
+    const bounds = this.#isBound() ? this.#separated(() => this.#bound()) : [];
+    if (this.#is('|->')) return { ...this.#closed('function', token, [this.#after('|->')], ']'), bounds };
+    this.#at = begin;
     const first = this.#expression();
     if (this.#is('->')) return this.#closed('functions', token, [first, this.#after('->')], ']');
     if (this.#skip('EXCEPT')) return this.#closed('except', token, [first, ...this.#separated(() => this.#update())], ']');

@@ -1,19 +1,19 @@
-/**
- * Contract of this directory: the embedded engine gets only modules that it evaluates as TLC does. `parser.ts` reads a module into the tree
- * below. `names.ts`, `assignments.ts` and `value-types.ts` refuse what TLC would reject or might evaluate differently, and `parenthesize.ts`
- * writes the text for the engine.
- */
-import { ModelCheckError, type ModelCheckErrorCode } from '../model-check-error.js';
+/** The tree of a TLA+ module, as `parser.ts` reads it. */
 import type { Token } from './tokens.js';
 
 type Form =
   /** A number or a string, and the name of a field. */
   | 'literal'
   | 'label'
-  /** The parts are the arguments. */
+  /** The parts are the arguments. An operator that is passed as an argument, such as `+`, is a name without any. */
   | 'name'
   | 'infix'
   | 'prefix'
+  | 'postfix'
+  /** `S \X T \X U`, which is no pair of pairs. */
+  | 'product'
+  /** A part of a definition, such as `Inv!2`. */
+  | 'subexpression'
   | 'prime'
   /** Items behind `/\` or `\/` in one column. */
   | 'list'
@@ -21,7 +21,7 @@ type Form =
   | 'if'
   /** Conditions and values in turn. `OTHER` is a literal. */
   | 'case'
-  /** These have bounds or definitions, and one part. */
+  /** These have bounds or units, and one part. */
   | 'let'
   | 'lambda'
   | 'quantifier'
@@ -53,7 +53,9 @@ export interface Expression {
   readonly to: number;
   readonly parts: readonly Expression[];
   readonly bounds?: readonly Bound[];
-  readonly definitions?: readonly Definition[];
+  readonly units?: readonly Unit[];
+  /** The instances before a name: `A(1)` and `B` of `A(1)!B!Next`. */
+  readonly path?: readonly Expression[];
 }
 
 /** `a, b \in S` or `<<a, b>> \in S`. */
@@ -75,40 +77,37 @@ export interface Definition {
   readonly name: Token;
   readonly parameters: readonly Declaration[];
   readonly body: Expression;
+  readonly isLocal: boolean;
 }
 
-export type Unit = Declaration | Definition | { readonly kind: 'assumption' | 'theorem'; readonly body: Expression };
+export interface Instance {
+  readonly kind: 'instance';
+  /** Undefined if the definitions keep their names. */
+  readonly name: Token | undefined;
+  readonly parameters: readonly Declaration[];
+  readonly module: Token;
+  readonly substitutions: readonly (readonly [Token, Expression])[];
+  readonly isLocal: boolean;
+}
+
+export type Unit = Declaration | Definition | Instance | { readonly kind: 'assumption' | 'theorem'; readonly body: Expression };
 
 export interface Module {
+  readonly name: string;
   readonly source: string;
   readonly tokens: readonly Token[];
   readonly units: readonly Unit[];
 }
 
 /** A part that the form of the expression guarantees. */
-export function partOf({ parts }: Expression, at: number): Expression {
+export function partOf<Part>({ parts }: { readonly parts: readonly Part[] }, at: number): Part {
   const part = parts.at(at);
   if (part === undefined) throw new Error('an expression lacks a part of its form');
   return part;
 }
 
-export const withoutParentheses = (expression: Expression): Expression =>
-  expression.form === 'parentheses' ? withoutParentheses(partOf(expression, 0)) : expression;
-
-/** All expressions directly inside this one. */
-export const childrenOf = ({ bounds = [], definitions = [], parts }: Expression): readonly Expression[] => [
-  ...bounds.flatMap(({ set }) => set ?? []),
-  ...definitions.map(({ body }) => body),
-  ...parts,
-];
-
-/** Why the embedded engine does not get a module, and the position in its source. */
-export class Refusal extends ModelCheckError {
-  constructor(
-    code: ModelCheckErrorCode,
-    message: string,
-    readonly offset: number,
-  ) {
-    super(code, message);
-  }
+/** `Lock.tla:7:12`. */
+export function positionOf({ name, source }: Pick<Module, 'name' | 'source'>, offset: number): string {
+  const before = source.slice(0, offset).split(/\r\n?|\n/);
+  return `${name}.tla:${before.length}:${(before.at(-1)?.length ?? 0) + 1}`;
 }

@@ -1,6 +1,7 @@
 /** Splits a TLA+ module into tokens. */
+import { INFIX, POSTFIX, PREFIX } from './operators.js';
 
-/** The module has something that cannot be read, or that the embedded engine would read differently from TLC. */
+/** The module has something that cannot be read. */
 export class TlaSyntaxError extends Error {
   override readonly name = 'TlaSyntaxError';
   constructor(
@@ -22,8 +23,32 @@ export interface Token {
 
 const TAB_COLUMNS = 8;
 
-const TOKEN =
-  /"(?:[^"\\]|\\.)*"|-{4,}|={4,}|\d+(?:\.\d+)?|[A-Za-z_]\w*|\\[A-Za-z]+|-\+->|<=>|\|->|\(\+\)|==|=>|=<|<=|>=|\/=|<<|>>|<-|->|<>|\[\]|~>|\/\\|\\\/|:>|::|@@|\.\.|\+\+|--|%%|\^\^|\/\/|\S/y;
+/** The number of a step in a proof, such as `<1>2.`. */
+export const PROOF_STEP = /^<(\d+|[*+])>/;
+
+const MARKS = String.raw`|-> == << >> <- -> :: \A \E \AA \EE \forall \exists`.split(' ');
+/** The longest first. Words are names. */
+const SYMBOLS = [...MARKS, ...INFIX.keys(), ...PREFIX.keys(), ...POSTFIX]
+  .filter((symbol) => !/^\w/.test(symbol))
+  .sort((a, b) => b.length - a.length);
+
+const LITERAL = /"(?:[^"\\\n]|\\.)*"|\d+(?:\.\d+)?(?!\w)|\\[bB][01]+|\\[oO][0-7]+|\\[hH][\da-fA-F]+/y;
+const NAME = /\w+/y;
+const SYMBOL = new RegExp(String.raw`-{4,}|={4,}|<(?:\d+|[*+])>(?!>)\w*\.*|${SYMBOLS.map(RegExp.escape).join('|')}|\S`, 'uy');
+const KINDS = [
+  ['literal', LITERAL],
+  ['name', NAME],
+  ['symbol', SYMBOL],
+] as const;
+
+function tokenAt(source: string, from: number, column: number): Token {
+  for (const [kind, pattern] of KINDS) {
+    pattern.lastIndex = from;
+    const [text] = pattern.exec(source) ?? [];
+    if (text !== undefined) return { text, kind, from, to: from + text.length, column };
+  }
+  throw new TlaSyntaxError('this character cannot be read', from);
+}
 
 export const MODULE_END = /^={4,}$/;
 const MODULE_BEGIN = /-{4,}[ \t]*MODULE\b/;
@@ -35,7 +60,7 @@ export function tokensOf(source: string): Token[] {
   const advance = (from: number, to: number): void => {
     for (let at = from; at < to; at++) {
       const char = source[at];
-      column = char === '\n' ? 0 : char === '\t' ? (Math.floor(column / TAB_COLUMNS) + 1) * TAB_COLUMNS : column + 1;
+      column = char === '\n' || char === '\r' ? 0 : char === '\t' ? (Math.floor(column / TAB_COLUMNS) + 1) * TAB_COLUMNS : column + 1;
     }
   };
   // Any text may come before the module.
@@ -47,13 +72,11 @@ export function tokensOf(source: string): Token[] {
       at = end;
       continue;
     }
-    TOKEN.lastIndex = at;
-    const text = TOKEN.exec(source)?.[0] ?? source.charAt(at);
-    const kind = /^["\d]/.test(text) ? 'literal' : /^\w/.test(text) ? 'name' : 'symbol';
-    tokens.push({ text, kind, from: at, to: at + text.length, column });
-    advance(at, at + text.length);
-    at += text.length;
-    if (MODULE_END.test(text)) break;
+    const token = tokenAt(source, at, column);
+    tokens.push(token);
+    advance(at, token.to);
+    at = token.to;
+    if (MODULE_END.test(token.text)) break;
   }
   return tokens;
 }

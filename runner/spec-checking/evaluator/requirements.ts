@@ -1,0 +1,48 @@
+/** What a configuration requires of a spec, sorted by when a search checks it. */
+import { ModelCheckError } from '../model-checkers/model-check-error.js';
+import { partOf } from '../model-checkers/tla/syntax.js';
+import { type Code, NO_BINDINGS } from './machine.js';
+import { type Conjunct, type Program, refuseLacking } from './program.js';
+import { LEVEL } from './terms.js';
+
+export interface Requirement {
+  readonly name: string;
+  readonly holds: Code<boolean>;
+}
+
+export interface Requirements {
+  /** Also the properties `[]P`. */
+  readonly invariants: readonly Requirement[];
+  /** The properties without a temporal operator. */
+  readonly initially: readonly Requirement[];
+  /** The properties `[][A]_v`. */
+  readonly steps: readonly Requirement[];
+  /** The other properties, which concern whole behaviours. */
+  readonly temporal: readonly Conjunct[];
+}
+
+/** Throws ModelCheckError. */
+export function requirementsOf(program: Program): Requirements {
+  const { config, levels, expressions, model } = program;
+  const invariants = config.invariants.map((name) => ({ name, term: program.formula(name, LEVEL.state) }));
+  for (const { name, term } of invariants) {
+    if (levels.of(term) === LEVEL.constant && !program.evaluating(() => expressions.condition(term)(NO_BINDINGS)))
+      throw new ModelCheckError('config', `${model.configName}: the invariant ${name} uses no variable, and is FALSE`);
+  }
+  const initially: Conjunct[] = [];
+  const steps: Conjunct[] = [];
+  const temporal: Conjunct[] = [];
+  for (const conjunct of config.properties.flatMap((name) => program.conjunctsOf(program.formula(name, LEVEL.temporal), name))) {
+    const { name, term } = conjunct;
+    const always = term.kind === 'always' ? partOf(term, 0) : undefined;
+    refuseLacking([term]);
+    if (always?.kind === 'box') steps.push({ name, term: always });
+    else if (always !== undefined && levels.of(always) <= LEVEL.state)
+      invariants.push({ name: always.kind === 'call' && always.parts.length === 0 ? always.name : name, term: always });
+    else if (levels.of(term) === LEVEL.action)
+      throw new ModelCheckError('config', `${model.configName}: the property ${name} is an action; write [][${name}]_vars`);
+    else (levels.of(term) === LEVEL.temporal ? temporal : initially).push(conjunct);
+  }
+  const compiled = (some: readonly Conjunct[]): readonly Requirement[] => some.map(({ name, term }) => ({ name, holds: expressions.condition(term) }));
+  return { invariants: compiled(invariants), initially: compiled(initially), steps: compiled(steps), temporal };
+}
