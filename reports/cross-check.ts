@@ -71,9 +71,9 @@ export function specCrossCheckOf(module: string, followed: FollowedByTlc, diverg
   return { module, result: RESULTS[result], steps, ...(!isPath && { hasValues: true }), ...(reason && { reason }), ...(left && { left }) };
 }
 
-/** Whether a run has not passed only because TLC gave no verdict. */
+/** Whether a run has not passed only because its steps got no verdict. */
 export const isUndecided = ({ verdict, spec }: Pick<Run, 'verdict' | 'spec'>): boolean =>
-  verdict === 'unknown' && Object.values(spec).some(({ tlc }) => tlc?.result === 'undecided');
+  verdict === 'unknown' && Object.values(spec).some(({ tlc, evaluated }) => (tlc ?? evaluated)?.result === 'undecided');
 
 /** The instances of these specs whose judging has ended early, by reason. Undefined if there is none. */
 export function leftIn(specs: readonly Pick<SpecCrossCheck, 'left'>[]): FollowedByTlc['left'] {

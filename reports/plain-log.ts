@@ -30,8 +30,8 @@ function failureLines(run: Run): readonly string[] {
       .flatMap((line) => folded(line, WIDTH_MAX))
       .map((line, index) => `  ${(index === 0 ? label : '').padEnd(LABEL_WIDTH)}${line}`);
   // With --tlc, the report ends with what TLC says.
-  const rejections = Object.values(run.case.tlc ? {} : run.spec).flatMap(({ tlc }) =>
-    tlc?.result === 'rejected' && run.verdict === 'violation' ? details('spec', tlc.reason ?? '') : [],
+  const rejections = Object.values(run.case.tlc ? {} : run.spec).flatMap(({ tlc, evaluated = tlc }) =>
+    evaluated?.result === 'rejected' && run.verdict === 'violation' ? details('spec', evaluated.reason ?? '') : [],
   );
   if (violation === undefined || violation.invariant === 'assert')
     return [headlineOf(run), ...furtherLines(run).map((line) => `  ${line}`.trimEnd()), ...rejections];

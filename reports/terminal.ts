@@ -356,7 +356,9 @@ function specTexts({ spec }: Run): string[] {
 
 function specText(module: string, { steps, states, divergences }: SpecReport): string {
   const diverged = divergences === 0 ? '' : `, ${counted(divergences, 'divergence')}`;
-  return `${module} ${counted(steps, 'step')} through ${counted(states, 'state')}${diverged}`;
+  // Only a state graph counts states.
+  const through = states === 0 ? '' : ` through ${counted(states, 'state')}`;
+  return `${module} ${counted(steps, 'step')}${through}${diverged}`;
 }
 
 function verdictLine(run: Run, paint: ChalkInstance): string {

@@ -2,7 +2,8 @@
 // @module-tag slow
 import { describe, expect, test } from 'vitest';
 import { tlcPlace } from '../runner/fixtures/installed-tlc.js';
-import { followedOf, judgeAll } from '../runner/spec-checking/follow/judge.js';
+import { judgeAll } from '../runner/spec-checking/follow/judge.js';
+import { followedOf } from '../runner/spec-checking/follow/judgement.js';
 import { StepRecorder } from '../runner/spec-checking/follow/step-recorder.js';
 import { storeDamage } from '../src/core/witness.js';
 import { toBinary } from '../src/database-client/binary.js';

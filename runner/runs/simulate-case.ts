@@ -120,7 +120,10 @@ export async function simulateCase(
   // A program that does not repeat itself must not hide its failure that way.
   const { specs, ...simulated } = exact.run.verdict === 'pass' ? first : exact;
   const result = { ...simulated, conformance: specs.graphs };
-  if (tlc === 'later') return { ...result, run: specs.withCaveats(simulated.run), steps: specs.steps() };
+  if (tlc === 'later') {
+    const judging = specs.withoutTlc(simulated.run);
+    return { ...result, run: await showingLife(judging, simulated.run, watching.onProgress), steps: specs.steps() };
+  }
   try {
     const concluding = specs.conclude(simulated.run, { explains: tlc === 'reasons' });
     return { ...result, run: await showingLife(concluding, simulated.run, watching.onProgress) };
@@ -132,7 +135,7 @@ export async function simulateCase(
 
 const BEAT_MS = 500;
 
-/** TLC has bounds of its own, and the watchdog must not take the wait for a hang. */
+/** The judges of steps have bounds of their own, and the watchdog must not take the wait for a hang. */
 async function showingLife<T>(work: Promise<T>, { events, simMicros }: Run, onProgress: Watching['onProgress']): Promise<T> {
   const beating = setInterval(() => onProgress?.(events, simMicros, ''), BEAT_MS);
   try {

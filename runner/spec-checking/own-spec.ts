@@ -32,7 +32,7 @@ export interface SpecRun extends RunConformance {
 
 export interface LoadedSpec {
   readonly module: string;
-  /** Number of reachable states. 0 for a spec that has no state graph, whose runs TLC follows after their end. */
+  /** Number of reachable states. 0 for a spec that has no state graph, whose runs are checked after their end. */
   readonly states: number;
   /** Begins the check of a run. Each run needs its own. */
   run(): SpecRun;
@@ -44,7 +44,7 @@ const loaded = new Map<string, LoadedSpec>();
 /**
  * Reads a spec and explores its states, which are kept in the cache of the user. Invariants are not checked: `spec check` does that. Model
  * values become strings, so `Grant(c1)` is `{ action: 'Grant', args: ['c1'] }`. Rejects with UsageError when a file is missing, when the
- * spec cannot be explored and TLC is missing, and when the mapping hides an action that it does not have. A `simulation()` takes the same options as `specs`.
+ * spec needs TLC and that is missing, and when the mapping hides an action that it does not have. A `simulation()` takes the same options as `specs`.
  * @example
  * const spec = await loadSpec({ module: './Lock.tla', mapping });
  */

@@ -1,4 +1,4 @@
-/** The checks of one run against all its specs: through their state graphs while it runs, and by TLC after its end. */
+/** The checks of one run against all its specs: through their state graphs while it runs, and by the evaluator or TLC after its end. */
 import type { Mapping } from '../../src/core/mapping.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import type { Caveat, Run, SpecReport, Violation } from '../../src/core/run.js';
@@ -7,9 +7,10 @@ import type { Witness } from '../../src/core/witness.js';
 import type { RunConformance } from '../../src/sim/simulate-options.js';
 import { Conformance } from './conformance/conformance.js';
 import { observationsIn, withEmptyRunCheck } from './conformance/empty-runs.js';
-import { awaitsTlc, type SpecSteps } from './follow/follow.js';
+import { awaitsSteps, type SpecSteps } from './follow/follow.js';
 import { followerOf, hasValues } from './follow/followers.js';
-import type { EventFinder, JudgeOptions } from './follow/judge.js';
+import type { JudgeOptions } from './follow/judge.js';
+import { type EventFinder, followedOf, type SpecJudgement, verdictAfter, violationsOf } from './follow/judgement.js';
 import { StepRecorder } from './follow/step-recorder.js';
 import type { StateGraph } from './model-checkers/state-graph.js';
 import { PathRecorder } from './path-recorder.js';
@@ -35,7 +36,7 @@ interface Recorded {
 
 const graphOf = ({ tracker }: SpecWay): StateGraph | undefined => (tracker !== undefined && 'graph' in tracker ? tracker.graph : undefined);
 
-/** What TLC needs of a run, and may change. */
+/** What the judges of its steps need of a run, and may change. */
 export type Concluded = Pick<
   Run,
   'verdict' | 'violations' | 'reason' | 'spec' | 'caveats' | 'thrown' | 'isUnhandledRejection' | 'assertion'
@@ -91,10 +92,10 @@ export class RunSpecs implements RunConformance {
   }
 
   report(): Record<string, SpecReport> {
-    const ofTlc = this.#recorded
+    const withoutGraph = this.#recorded
       .filter((one) => this.#lacksGraph(one))
       .map(({ recorder }) => [recorder.mapping.module, recorder.report()] as const);
-    return { ...this.graphs.report(), ...Object.fromEntries(ofTlc) };
+    return { ...this.graphs.report(), ...Object.fromEntries(withoutGraph) };
   }
 
   /** What TLC has to judge. */
@@ -106,46 +107,94 @@ export class RunSpecs implements RunConformance {
       if (tracker === undefined || !isWanted || observationsIn(report) === 0) return [];
       return recorder.steps('make' in tracker ? tracker.make() : tracker, report?.steps ?? 0);
     });
-    return [...this.#followed().map(({ recorder }) => recorder.steps()), ...paths].map((all) => this.#ofInstance(all));
+    const forTlc = this.#followed().filter(({ way }) => this.#isAsked || way.evaluator === undefined);
+    return [...forTlc.map(({ recorder }) => recorder.steps()), ...paths].map((all) => this.#ofInstance(all));
   }
 
-  /** The run with what its specs have left unchecked, for a caller that gives `steps` to TLC itself. */
-  withCaveats<R extends Concluded>(run: R): R {
+  /** What the evaluator has to judge. */
+  evaluatedSteps(): readonly SpecSteps[] {
+    return this.#evaluated().map(({ recorder }) => this.#ofInstance(recorder.steps()));
+  }
+
+  /** The run after everything but TLC, and with what its specs have left unchecked. For a caller that gives `steps` to TLC itself. */
+  async withoutTlc<R extends Concluded>(simulated: R, { explains, signal }: JudgeOptions = { explains: false }): Promise<R> {
     const own = this.#recorded.flatMap((one) => caveatsOf(one, this.#isAsked || this.#followed().includes(one)));
-    return own.length === 0 ? run : { ...run, caveats: [...(run.caveats ?? []), ...own].sort((a, b) => (a.id < b.id ? -1 : 1)) };
+    const caveats = [...(simulated.caveats ?? []), ...own].sort((a, b) => (a.id < b.id ? -1 : 1));
+    const run = own.length === 0 ? simulated : { ...simulated, caveats };
+    if (!awaitsSteps(run.verdict) && !explains) return run;
+    const judgements = await this.#evaluate(this.#evaluated(), signal);
+    // Where the evaluator has no verdict, that of a TLC that was asked for counts alone.
+    const counted = judgements.filter((one) => !this.#isAsked || followedOf(one).result !== 'undecided');
+    return this.#after(run, counted, await this.#evaluate(this.#diverged(run), signal));
   }
 
-  /** Rejects with UsageError if TLC is missing, or cannot read a spec. */
+  /** Rejects with UsageError if TLC is needed and missing, or cannot read a spec. */
   async conclude<R extends Concluded>(simulated: R, options: JudgeOptions = { explains: true }): Promise<R> {
-    const run = this.withCaveats(simulated);
-    if (!awaitsTlc(run.verdict) && !options.explains) return run;
+    const run = await this.withoutTlc(simulated, options);
+    if (!awaitsSteps(run.verdict) && !options.explains) return run;
     const steps = this.steps();
-    // A graph knows that a step is missing, but not why. An installed TLC adds that.
-    const diverged = this.#recorded.filter((one) => {
-      const { mistake, unreadable, mapping } = one.recorder;
-      return (mistake ?? unreadable) === undefined && !this.#isFollowed(one) && (run.spec[mapping.module]?.divergences ?? 0) > 0;
-    });
+    const diverged = this.#diverged(run).filter(({ way }) => way.evaluator === undefined);
     if (steps.length + diverged.length === 0) return run;
-    const { followedOf, judgeAll, verdictAfter, violationsOf } = await import('./follow/judge.js');
+    const { judgeAll } = await import('./follow/judge.js');
     const runs = [steps, diverged.map(({ recorder }) => this.#ofInstance(recorder.steps()))];
     const [judgements = [], reasons = []] = await judgeAll(runs, this.#mappings, options).catch((error: unknown) => {
       if (error instanceof UsageError && steps.length === 0) return [];
       throw error;
     });
+    return this.#after(run, judgements, reasons);
+  }
+
+  /** @param reasons only explain what a graph has rejected */
+  #after<R extends Concluded>(run: R, judgements: readonly SpecJudgement[], reasons: readonly SpecJudgement[]): R {
+    if (judgements.length + reasons.length === 0) return run;
     const spec = { ...run.spec };
     for (const judgement of judgements) {
       const own = spec[judgement.module];
       const rejected = judgement.objections.filter(({ kind }) => kind === 'rejected').length;
-      if (own !== undefined)
-        spec[judgement.module] = { ...own, divergences: Math.max(own.divergences, rejected), tlc: followedOf(judgement) };
+      const followed = { [judgement.engine === 'tlc' ? 'tlc' : 'evaluated']: followedOf(judgement) };
+      if (own !== undefined) spec[judgement.module] = { ...own, divergences: Math.max(own.divergences, rejected), ...followed };
     }
     const after = verdictAfter(run.verdict, judgements, this.#eventOf);
     if (after !== undefined) {
       const { reason: _reason, thrown: _thrown, assertion: _assertion, isUnhandledRejection: _isRejection, ...rest } = run;
       return { ...rest, spec, ...after } as R;
     }
-    const ofTlc = [...judgements, ...reasons].flatMap((judgement) => violationsOf(judgement, this.#eventOf));
-    return { ...run, spec, violations: withReasons(run.violations, ofTlc) };
+    const unexplained = [...judgements, ...reasons].filter(({ module }) => run.spec[module]?.evaluated?.result !== 'rejected');
+    return {
+      ...run,
+      spec,
+      violations: withReasons(
+        run.violations,
+        unexplained.flatMap((one) => violationsOf(one, this.#eventOf)),
+      ),
+    };
+  }
+
+  /** A graph knows that a step is missing, but not why. */
+  #diverged({ spec }: Concluded): readonly Recorded[] {
+    return this.#recorded.filter((one) => {
+      const { mistake, unreadable, mapping } = one.recorder;
+      return (mistake ?? unreadable) === undefined && !this.#isFollowed(one) && (spec[mapping.module]?.divergences ?? 0) > 0;
+    });
+  }
+
+  #evaluated(): readonly Recorded[] {
+    return this.#followed().filter((one) => one.way.evaluator !== undefined && this.#needsValues(one));
+  }
+
+  async #evaluate(specs: readonly Recorded[], signal: AbortSignal | undefined): Promise<readonly SpecJudgement[]> {
+    const judgements: SpecJudgement[] = [];
+    for (const { way, recorder } of specs) {
+      if (way.evaluator === undefined) continue;
+      const { module, actions, left, instances } = this.#ofInstance(recorder.steps());
+      const objections: SpecJudgement['objections'][number][] = [];
+      for (const instance of instances) {
+        const outcome = await way.evaluator.outcomeOf(instance.lines, signal);
+        if (outcome.kind !== 'accepted') objections.push({ ...instance, ...outcome });
+      }
+      judgements.push({ engine: 'embedded', module, actions, left, objections });
+    }
+    return judgements;
   }
 
   #ofInstance(all: SpecSteps): SpecSteps {
@@ -166,8 +215,12 @@ export class RunSpecs implements RunConformance {
     return way.tracker === undefined || this.graphs.mistakeIn(way.mapping.module)?.isBeyondGraph === true;
   }
 
+  #needsValues(one: Recorded): boolean {
+    return one.way.needsValues !== undefined || this.#lacksGraph(one);
+  }
+
   #isFollowed(one: Recorded): boolean {
-    return (this.#isAsked || one.way.needsTlc !== undefined || this.#lacksGraph(one)) && one.recorder.unreadable === undefined;
+    return (this.#isAsked || this.#needsValues(one)) && one.recorder.unreadable === undefined;
   }
 
   #followed(): readonly Recorded[] {
@@ -179,10 +232,10 @@ export class RunSpecs implements RunConformance {
   }
 }
 
-/** TLC's rejection of the same step joins the expectation, which is no part of a failure's id. Those of other specs follow. */
-function withReasons(violations: readonly Violation[], ofTlc: readonly Violation[]): readonly Violation[] {
+/** A rejection of the same step joins the expectation, which is no part of a failure's id. Those of other specs follow. */
+function withReasons(violations: readonly Violation[], rejections: readonly Violation[]): readonly Violation[] {
   const explained = violations.map((violation) => {
-    const same = ofTlc.find(({ invariant, event }) => invariant === violation.invariant && event === violation.event);
+    const same = rejections.find(({ invariant, event }) => invariant === violation.invariant && event === violation.event);
     if (same === undefined) return violation;
     return {
       ...violation,
@@ -190,11 +243,11 @@ function withReasons(violations: readonly Violation[], ofTlc: readonly Violation
       expected: `${violation.expected}. ${same.seen.replace(`${same.sentence}: `, '')}`,
     };
   });
-  return [...explained, ...ofTlc.filter(({ invariant }) => violations.every((one) => one.invariant !== invariant))];
+  return [...explained, ...rejections.filter(({ invariant }) => violations.every((one) => one.invariant !== invariant))];
 }
 
 function caveatsOf({ way, recorder }: Recorded, isFollowed: boolean): readonly Caveat[] {
-  const { mapping, needsTlc } = way;
+  const { mapping, needsValues } = way;
   const { module } = mapping;
   const caveats: Caveat[] = [];
   const add = (subject: string, text: string): number => caveats.push({ id: `spec/${module}/${subject}`, text });
@@ -204,10 +257,10 @@ function caveatsOf({ way, recorder }: Recorded, isFollowed: boolean): readonly C
   if (recorder.hasUnreadLine)
     add('unread', `A line resembles a step of ${module}, and is not judged. Print each step as one whole line of JSON, with its action.`);
   if (isFollowed) return caveats;
-  if (needsTlc !== undefined && recorder.unreadable !== undefined)
+  if (needsValues !== undefined && recorder.unreadable !== undefined)
     add(
       'properties',
-      `In the spec ${module}, ${needsTlc}. TLC does not check that, because the mapping has a function still; use state instead, or --tlc.`,
+      `In the spec ${module}, ${needsValues}. That is not checked, because the mapping has a function still; use state instead, or --tlc.`,
     );
   return caveats;
 }

@@ -21,8 +21,9 @@ export async function specStateOf(
   const [module = ''] = violation?.spec?.split('!') ?? [];
   const mapping = (specified?.get(run.scenario) ?? mappings).find((one) => one.module === module);
   if (violation === undefined || mapping === undefined || trace.length === 0) return {};
-  // TLC has named the state in the violation itself.
-  if (violation.invariant === module && run.spec[module]?.tlc?.result === 'rejected') return {};
+  // Such a violation names the state itself.
+  const { tlc, evaluated } = run.spec[module] ?? {};
+  if (violation.invariant === module && (evaluated ?? tlc)?.result === 'rejected') return {};
   if (mapping.written !== undefined && (await whyNoGraph(mapping)) !== '') return {};
   const recorder = new InstanceRecorder(mapping);
   for (const event of trace) {

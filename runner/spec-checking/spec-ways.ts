@@ -1,10 +1,11 @@
-/** Decides for each spec of a run whether its state graph checks the steps, or TLC, or both. */
+/** Decides for each spec of a run what checks its steps: its state graph, the evaluator, or TLC. */
 import type { Mapping } from '../../src/core/mapping.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import type { LateTracker, Tracker } from './conformance/tracker.js';
 import { trackerOf, whyNoGraph } from './conformance/trackers.js';
 import { followerOf } from './follow/followers.js';
 import { type Follower, shapedStep } from './follow/shapes.js';
+import type { StepEvaluator } from './follow/step-evaluator.js';
 import { cachedFinding } from './model-checkers/graph-cache.js';
 import { ModelCheckError } from './model-checkers/model-check-error.js';
 
@@ -12,7 +13,11 @@ export interface SpecWay {
   readonly mapping: Mapping;
   readonly tracker: Tracker | LateTracker | undefined;
   /** Why the graph is not enough, if it is not. */
-  readonly needsTlc?: string;
+  readonly needsValues?: string;
+  /** Follows the steps of a user's spec with their values. */
+  readonly evaluator?: StepEvaluator;
+  /** Why such a spec has no evaluator. TLC takes its place. */
+  readonly refusal?: string;
 }
 
 const known = new WeakMap<Mapping, Promise<SpecWay>>();
@@ -35,14 +40,28 @@ export async function waysOf(mappings: readonly Mapping[]): Promise<readonly Spe
 async function wayOf(mapping: Mapping): Promise<SpecWay> {
   if (mapping.written === undefined) return { mapping, tracker: await trackerOf(mapping) };
   const follower = fittingFollower(mapping);
+  return { ...(await graphWayOf(mapping, follower)), ...(await evaluatorOf(follower)) };
+}
+
+async function evaluatorOf(follower: Follower): Promise<Pick<SpecWay, 'evaluator' | 'refusal'>> {
+  const { StepEvaluator } = await import('./follow/step-evaluator.js');
+  try {
+    return { evaluator: new StepEvaluator(follower) };
+  } catch (error) {
+    if (error instanceof ModelCheckError) return { refusal: error.message };
+    throw error;
+  }
+}
+
+async function graphWayOf(mapping: Mapping, follower: Follower): Promise<SpecWay> {
   const refusal = await whyNoGraph(mapping);
-  if (refusal !== '') return { mapping, tracker: undefined, needsTlc: refusal };
+  if (refusal !== '') return { mapping, tracker: undefined, needsValues: refusal };
   const tracker = await trackerOf({ ...mapping, hidden: [] });
   const inner = mapping.hidden.find((action) => tracker.graph.actions.every(({ name }) => name !== action));
-  if (inner !== undefined) return { mapping, tracker: undefined, needsTlc: `the next-state relation does not call ${inner} itself` };
+  if (inner !== undefined) return { mapping, tracker: undefined, needsValues: `the next-state relation does not call ${inner} itself` };
   const way = { mapping, tracker: await trackerOf(mapping) };
   const open = await openProperty(mapping, follower);
-  return open === undefined ? way : { ...way, needsTlc: `a run can violate ${open}` };
+  return open === undefined ? way : { ...way, needsValues: `a run can violate ${open}` };
 }
 
 function fittingFollower(mapping: Mapping): Follower {
@@ -83,12 +102,12 @@ let hasTlc = false;
 
 /** Rejects with UsageError, which has the remedy, if a spec needs TLC and the machine lacks it or Java. */
 export async function requireTlc(ways: readonly SpecWay[], isAsked = false): Promise<void> {
-  const way = ways.find(({ needsTlc }) => needsTlc !== undefined || isAsked);
+  const way = ways.find(({ needsValues, refusal }) => (needsValues !== undefined && refusal !== undefined) || isAsked);
   if (way === undefined || hasTlc) return;
   const { whyNoTlc } = await import('./model-checkers/tlc.js');
   const missing = await whyNoTlc();
   hasTlc = missing === undefined;
   if (hasTlc) return;
-  const why = way.needsTlc === undefined ? 'the case was found with --tlc' : `its state graph is not enough (${way.needsTlc})`;
+  const why = isAsked ? 'the case was found with --tlc' : `they cannot be checked without it (${way.refusal})`;
   throw new UsageError(`runs need TLC for the spec ${way.mapping.module}, because ${why}. ${missing}`);
 }

@@ -176,6 +176,7 @@ async function simulateHere(
   if (specs === undefined) return simulated;
   if (forTlc === undefined || simulated.run.verdict !== 'pass')
     return { ...simulated, run: await specs.conclude(simulated.run, { explains: limit === undefined }) };
-  forTlc(simulated.run, specs.steps(), mappings);
-  return { ...simulated, run: specs.withCaveats(simulated.run) };
+  const judged = await specs.withoutTlc(simulated.run);
+  forTlc(judged, specs.steps(), mappings);
+  return { ...simulated, run: judged };
 }

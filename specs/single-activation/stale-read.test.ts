@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { tlcPlace } from '../../runner/fixtures/installed-tlc.js';
 import { lineOf } from '../../runner/spec-checking/follow/follow.js';
-import { followedOf, judgeAll } from '../../runner/spec-checking/follow/judge.js';
+import { judgeAll } from '../../runner/spec-checking/follow/judge.js';
+import { followedOf } from '../../runner/spec-checking/follow/judgement.js';
 import { readModel } from '../../runner/spec-checking/model-checkers/model-file.js';
 
 const module = 'KelpieSingleActivation';

@@ -321,6 +321,8 @@ export interface SpecReport {
   readonly conditions?: number;
   /** Present if TLC has followed the run. */
   readonly tlc?: FollowedByTlc;
+  /** Present if the embedded evaluator has followed it, as it does when the spec's state graph is not enough. */
+  readonly evaluated?: FollowedByTlc;
   /** Number of distinct states of the spec in all executions that are consistent with the run. */
   readonly states: number;
   /** Instances whose events the spec does not allow. */
@@ -331,7 +333,7 @@ export interface SpecReport {
   readonly left: Readonly<Record<string, number>>;
 }
 
-/** What TLC says about the steps of one spec in one run. */
+/** What TLC or the embedded evaluator says about the steps of one spec in one run. */
 export interface FollowedByTlc {
   readonly result: 'accepted' | 'rejected' | 'undecided';
   /** The steps that name an action. */

@@ -1,4 +1,5 @@
 /** The result of one run of a storm. It is small, because a storm keeps and stores one for every run. */
+import { isUndecided } from '../../../reports/cross-check.js';
 import { z } from 'zod';
 import { plannedNeedsOf } from '../../../src/core/planned-needs.js';
 import { CROSS_CHECK_RESULTS, type SpecCrossCheck } from '../../../reports/cross-check.js';
@@ -68,7 +69,7 @@ export interface SeedResult {
   readonly left?: Readonly<Record<string, number>> | undefined;
   /** What TLC says about Kelpie's small models, for a run of its sample. */
   readonly sampled?: readonly SpecCrossCheck[] | undefined;
-  /** It has not passed only because TLC gave no verdict. */
+  /** It has not passed only because its steps got no verdict. */
   readonly isUndecided?: true | undefined;
   /** It fails only with `--tlc`. */
   readonly tlc?: true | undefined;
@@ -206,6 +207,7 @@ export function resultOf(run: Run, position: number, catalogue?: Catalogue): See
     ...(absences.length === 0 ? {} : { absences }),
     reached: Object.keys(run.sometimes).filter((name) => (run.sometimes[name] ?? 0) > 0),
     ...checkedIn(run),
+    ...(isUndecided(run) && { isUndecided: true }),
     ...(run.asked && { asked: run.asked }),
     ...(run.idleInvariants === undefined ? {} : { idleInvariants: run.idleInvariants }),
     ...(run.eventTypes === undefined ? {} : { eventTypes: run.eventTypes }),

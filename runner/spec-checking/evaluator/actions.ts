@@ -6,7 +6,7 @@ import { formatValue } from '../model-checkers/tla-value.js';
 import { type Bindings, NO_BINDINGS, type State } from './machine.js';
 import { plainOf } from './plain-values.js';
 import type { Behaviour, Program } from './program.js';
-import { bodyOf, LEVEL, type Term, type TermOf } from './terms.js';
+import { bodyOf, LEVEL, originalOf, type Term, type TermOf } from './terms.js';
 import { EvaluationError } from './values.js';
 
 /** A part of `Next`, with values for the names that are bound around it. */
@@ -27,7 +27,7 @@ function isList(term: Term, passes: (term: Term) => boolean): boolean {
 
 /** The action of `[][Next]_vars` is only the name of the next-state relation. */
 function relationOf({ next }: Behaviour, { config }: Program): Term {
-  return (config.specification !== undefined && isCall(next) && next.parts.length === 0 && bodyOf(next.definition)) || next;
+  return (config.specification !== undefined && isCall(next) && next.parts.length === 0 && bodyOf(originalOf(next.definition))) || next;
 }
 
 /** Calls `visit` with each disjunct until it returns true. With `isDeep`, a call that is itself a list of actions is divided too. */
@@ -37,7 +37,13 @@ function eachDisjunct(program: Program, { term, bindings }: Disjunct, isDeep: bo
   if (term.kind === 'exists') return program.expressions.choices(term)(bindings, (own) => inner(partOf(term, -1), own));
   const body = isDeep && isCall(term) ? bodyOf(term.definition) : undefined;
   const isAction = (part: Term): boolean => program.levels.of(part) === LEVEL.action;
-  if (!isCall(term) || body === undefined || (body.kind !== 'or' && body.parts.length > 0 && body.kind !== 'exists') || !isList(body, isAction)) return visit({ term, bindings });
+  if (
+    !isCall(term) ||
+    body === undefined ||
+    (body.kind !== 'or' && body.parts.length > 0 && body.kind !== 'exists') ||
+    !isList(body, isAction)
+  )
+    return visit({ term, bindings });
   return inner(body, program.expressions.entry(term)(bindings));
 }
 
@@ -67,7 +73,10 @@ export function actionsOf(program: Program, behaviour: Behaviour): readonly (Dis
     return actions.size > ACTIONS_MAX;
   };
   if (program.evaluating(() => eachDisjunct(program, { term, bindings: NO_BINDINGS }, false, add)))
-    throw new ModelCheckError('unsupported', `Next of ${module} has more than ${ACTIONS_MAX} actions with arguments; use smaller constants`);
+    throw new ModelCheckError(
+      'unsupported',
+      `Next of ${module} has more than ${ACTIONS_MAX} actions with arguments; use smaller constants`,
+    );
   return [...actions.values()];
 }
 

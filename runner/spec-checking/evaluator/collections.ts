@@ -1,6 +1,22 @@
 /** Builds sets and functions. The sets that may be large or infinite are lazy, in the same cases as in TLC. */
 import { ModelCheckError } from '../model-checkers/model-check-error.js';
-import { Atom, asFunction, asSequence, asSet, compare, equals, FunctionValue, isUntypedModelValue, itemAt, type LazySet, notA, positionIn, SetValue, shown, type Value } from './values.js';
+import {
+  Atom,
+  asFunction,
+  asSequence,
+  asSet,
+  compare,
+  equals,
+  FunctionValue,
+  isUntypedModelValue,
+  itemAt,
+  type LazySet,
+  notA,
+  positionIn,
+  SetValue,
+  shown,
+  type Value,
+} from './values.js';
 
 /** The members of one set that are held in memory. */
 const MEMBERS_MAX = 4_000_000;
@@ -9,7 +25,10 @@ const SHORT_INTERVAL = 32;
 
 function refuseLarge(size: number, text: () => string): void {
   if (size > MEMBERS_MAX)
-    throw new ModelCheckError('unsupported', `the embedded model checker enumerates sets of at most ${MEMBERS_MAX} members, and ${text()} has more`);
+    throw new ModelCheckError(
+      'unsupported',
+      `the embedded model checker enumerates sets of at most ${MEMBERS_MAX} members, and ${text()} has more`,
+    );
 }
 
 /** Sorts the list in place. */

@@ -6,7 +6,10 @@ import { setOf } from './collections.js';
 import { EvaluationError, type Value } from './values.js';
 
 /** `N = 3`, `Limit <- Other`, or either with `[Module]` behind its sign. */
-export type Assignment = { readonly name: string; readonly module: string | undefined } & ({ readonly value: Value } | { readonly other: string });
+export type Assignment = { readonly name: string; readonly module: string | undefined } & (
+  | { readonly value: Value }
+  | { readonly other: string }
+);
 
 const TOKEN = /"(?:[^"\\]|\\.)*"|<-|-?\w+|\S/g;
 
@@ -28,7 +31,9 @@ export function assignmentsOf({ constants, namesAreStrings }: TlaConfig, configN
       do members.push(valueOf(name));
       while (skip(','));
     if (token !== '{' || !skip('}'))
-      throw wrong(`cannot read the value of ${name}; it must be a number, a string, a Boolean, a model value or a set. For others, write ${name} <- Definition`);
+      throw wrong(
+        `cannot read the value of ${name}; it must be a number, a string, a Boolean, a model value or a set. For others, write ${name} <- Definition`,
+      );
     try {
       return setOf(members);
     } catch (error) {
@@ -38,7 +43,11 @@ export function assignmentsOf({ constants, namesAreStrings }: TlaConfig, configN
 
   const assignments: Assignment[] = [];
   for (let name = tokens.shift(); name !== undefined; name = tokens.shift()) {
-    if (tokens[0] === '(') throw new ModelCheckError('unsupported', `${configName}: the embedded model checker lacks values for single arguments, as in ${name}(...) = ...`);
+    if (tokens[0] === '(')
+      throw new ModelCheckError(
+        'unsupported',
+        `${configName}: the embedded model checker lacks values for single arguments, as in ${name}(...) = ...`,
+      );
     const isReplaced = skip('<-');
     if (!isReplaced && !skip('=')) throw wrong(`'${name}' needs = and a value, or <- and a definition`);
     const module = skip('[') ? tokens.splice(0, 2)[0] : undefined;

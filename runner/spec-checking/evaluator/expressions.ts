@@ -7,7 +7,23 @@ import type { Atoms } from './atoms.js';
 import { filtered, functionsOf, productOf, sequenceOf, setOf, updated } from './collections.js';
 import { Bindings, Closure, type Code, type Machine, NO_BINDINGS, READS, type Slot, type Solver, Thunk } from './machine.js';
 import { bodyOf, type Definition, LEVEL, type Levels, type Native, sourceOf, type Term, type TermOf } from './terms.js';
-import { asBoolean, asFunction, asSequence, asSet, compare, EvaluationError, equals, FunctionValue, hashOf, isSame, itemAt, notA, SetValue, shown, type Value } from './values.js';
+import {
+  asBoolean,
+  asFunction,
+  asSequence,
+  asSet,
+  compare,
+  EvaluationError,
+  equals,
+  FunctionValue,
+  hashOf,
+  isSame,
+  itemAt,
+  notA,
+  SetValue,
+  shown,
+  type Value,
+} from './values.js';
 
 export type Binder = TermOf<'forall' | 'exists' | 'choose' | 'filter' | 'image' | 'function'>;
 
@@ -267,7 +283,9 @@ export class Expressions {
       case 'box':
       case 'angle': {
         const [action, isUnchanged] = [condition(0), this.unchanged(partOf(term, 1))];
-        return term.kind === 'box' ? (bindings) => action(bindings) || isUnchanged(bindings) : (bindings) => action(bindings) && !isUnchanged(bindings);
+        return term.kind === 'box'
+          ? (bindings) => action(bindings) || isUnchanged(bindings)
+          : (bindings) => action(bindings) && !isUnchanged(bindings);
       }
       case 'enabled': {
         const action = this.#actionOf(partOf(term, 0));
@@ -284,7 +302,8 @@ export class Expressions {
       }
       case 'choose': {
         const [set, holds, width] = [this.set(partOf(term, 0)), condition(-1), itemAt(term.widths, 0)];
-        return (bindings) => set(bindings).items.find((item) => holds(bind(item, width, bindings))) ?? this.#fail(term, 'no member satisfies its condition');
+        return (bindings) =>
+          set(bindings).items.find((item) => holds(bind(item, width, bindings))) ?? this.#fail(term, 'no member satisfies its condition');
       }
       case 'filter': {
         const [set, holds, width] = [this.set(partOf(term, 0)), condition(-1), itemAt(term.widths, 0)];
@@ -329,7 +348,11 @@ export class Expressions {
         const both = sets();
         return (bindings) => {
           const [domain, range] = valuesOf(both, bindings) as [SetValue, SetValue];
-          return functionsOf(domain, () => range, () => `[${shown(domain)} -> ${shown(range)}]`);
+          return functionsOf(
+            domain,
+            () => range,
+            () => `[${shown(domain)} -> ${shown(range)}]`,
+          );
         };
       }
       case 'apply': {
@@ -456,7 +479,9 @@ export class Expressions {
     const sets = parts.slice(0, -1).map((part) => this.set(part));
     const body = this.value(partOf(term, -1));
     const bindKey = (key: Value, outer: Bindings): Bindings =>
-      widths.length === 1 ? bind(key, itemAt(widths, 0), outer) : asSequence(key).reduce((inner: Bindings, item, at) => bind(item, itemAt(widths, at), inner), outer);
+      widths.length === 1
+        ? bind(key, itemAt(widths, 0), outer)
+        : asSequence(key).reduce((inner: Bindings, item, at) => bind(item, itemAt(widths, at), inner), outer);
     return (bindings) => {
       const factors = valuesOf(sets, bindings);
       const domain = factors.length === 1 ? itemAt(factors, 0) : productOf(factors);
@@ -488,7 +513,9 @@ export class Expressions {
   #except(term: Term): Code {
     const machine = this.#machine;
     const original = this.value(partOf(term, 0));
-    const updates = term.parts.slice(1).map(({ parts }) => ({ path: parts.slice(0, -1).map((part) => this.value(part)), value: this.value(partOf({ parts }, -1)) }));
+    const updates = term.parts
+      .slice(1)
+      .map(({ parts }) => ({ path: parts.slice(0, -1).map((part) => this.value(part)), value: this.value(partOf({ parts }, -1)) }));
     return (bindings) => {
       let whole = original(bindings);
       for (const { path, value } of updates) {

@@ -91,7 +91,8 @@ export class Machine {
   force(thunk: Thunk): Value {
     const { value, reads } = thunk;
     const isOld =
-      ((reads & READS.state) !== 0 && thunk.stateStamp !== this.#stateStamp) || ((reads & READS.step) !== 0 && thunk.stepStamp !== this.#stepStamp);
+      ((reads & READS.state) !== 0 && thunk.stateStamp !== this.#stateStamp) ||
+      ((reads & READS.step) !== 0 && thunk.stepStamp !== this.#stepStamp);
     if (value !== undefined && !isOld) {
       this.reads |= reads;
       return value;
@@ -145,7 +146,9 @@ export class Machine {
     if (this.unassigned > 0) {
       const names = this.variables.filter((_, index) => state[index] === undefined).join(', ');
       this.at = formula;
-      throw new EvaluationError(`it gives no value to ${names}${this.next === undefined ? '' : '; add UNCHANGED if a step keeps the value'}`);
+      throw new EvaluationError(
+        `it gives no value to ${names}${this.next === undefined ? '' : '; add UNCHANGED if a step keeps the value'}`,
+      );
     }
     this.at = formula;
     // Lazy parts are computed now, since they may have no value.
@@ -153,7 +156,14 @@ export class Machine {
     return state as State;
   }
 
-  #within<Input, Result>(current: Machine['current'], next: Machine['next'], stateStamp: number, stepStamp: number, work: (input: Input) => Result, input: Input): Result {
+  #within<Input, Result>(
+    current: Machine['current'],
+    next: Machine['next'],
+    stateStamp: number,
+    stepStamp: number,
+    work: (input: Input) => Result,
+    input: Input,
+  ): Result {
     const { current: outerCurrent, next: outerNext } = this;
     const outerStateStamp = this.#stateStamp;
     const outerStepStamp = this.#stepStamp;
@@ -224,7 +234,8 @@ export class Machine {
     });
     const all = values.join(', ');
     const state = all === '' ? '' : `; the state is ${all.slice(0, STATE_LENGTH_MAX)}${all.length > STATE_LENGTH_MAX ? '...' : ''}`;
-    if (error instanceof FalseAssertion) return errorAt('evaluation', place, `the assertion ${sourceOf(place)} fails with ${error.message}${state}`);
+    if (error instanceof FalseAssertion)
+      return errorAt('evaluation', place, `the assertion ${sourceOf(place)} fails with ${error.message}${state}`);
     const why = isOverflow ? 'its recursion is too deep, or has no end' : (error as Error).message;
     return errorAt('evaluation', place, `cannot evaluate ${sourceOf(place)}: ${why}${state}`);
   }

@@ -11,7 +11,7 @@ import { type Bindings, Machine, NO_BINDINGS, type Solver, type State } from './
 import { readModules } from './module-order.js';
 import { type Names, Resolver } from './resolver.js';
 import { HOLDS, Solvers } from './solver.js';
-import { bodyOf, type Definition, errorAt, LEVEL, Levels, reachedFrom, sourceOf, type Term } from './terms.js';
+import { bodyOf, type Definition, errorAt, LEVEL, Levels, originalOf, reachedFrom, sourceOf, type Term } from './terms.js';
 
 /** A conjunct of a temporal formula, and the name of the innermost definition that has it. */
 export interface Conjunct {
@@ -72,7 +72,7 @@ export class Program {
   /** The body of a definition that the configuration names. Throws ModelCheckError, as it does if the evaluator lacks a part of it. */
   formula(name: string, levelMax: number, names?: Names): Term {
     const definition = this.definition(name, names);
-    const body = definition?.arities.length === 0 ? bodyOf(definition) : undefined;
+    const body = definition?.arities.length === 0 ? bodyOf(originalOf(definition)) : undefined;
     if (body === undefined) throw this.#wrong(`the module has no definition ${name} without parameters`);
     if (this.levels.of(body) > levelMax) throw this.#wrong(`${name} must be a formula about ${LEVEL_NAMES[levelMax]}`);
     if (levelMax < LEVEL.temporal) refuseLacking([body]);
@@ -114,7 +114,8 @@ export class Program {
     const { assumptions } = this.#resolver;
     refuseLacking(assumptions);
     for (const term of assumptions) {
-      if (this.levels.of(term) > LEVEL.constant) throw errorAt('parse', term.place, 'an assumption may use only constants; make it an invariant');
+      if (this.levels.of(term) > LEVEL.constant)
+        throw errorAt('parse', term.place, 'an assumption may use only constants; make it an invariant');
       if (!this.evaluating(() => this.expressions.condition(term)(NO_BINDINGS)))
         throw errorAt('evaluation', term.place, `the assumption ${sourceOf(term.place)} is false with ${this.model.configName}`);
     }

@@ -43,6 +43,7 @@ export function requirementsOf(program: Program): Requirements {
       throw new ModelCheckError('config', `${model.configName}: the property ${name} is an action; write [][${name}]_vars`);
     else (levels.of(term) === LEVEL.temporal ? temporal : initially).push(conjunct);
   }
-  const compiled = (some: readonly Conjunct[]): readonly Requirement[] => some.map(({ name, term }) => ({ name, holds: expressions.condition(term) }));
+  const compiled = (some: readonly Conjunct[]): readonly Requirement[] =>
+    some.map(({ name, term }) => ({ name, holds: expressions.condition(term) }));
   return { invariants: compiled(invariants), initially: compiled(initially), steps: compiled(steps), temporal };
 }

@@ -3,7 +3,15 @@
  * which each constant and variable is a definition with the substituted expression. So the evaluator knows nothing of modules.
  */
 import { NEGATIVE, sameName } from '../model-checkers/tla/operators.js';
-import { type Declaration, type Expression, type Instance, type Module, partOf, type Unit, type Definition as Written } from '../model-checkers/tla/syntax.js';
+import {
+  type Declaration,
+  type Expression,
+  type Instance,
+  type Module,
+  partOf,
+  type Unit,
+  type Definition as Written,
+} from '../model-checkers/tla/syntax.js';
 import type { Token } from '../model-checkers/tla/tokens.js';
 import { type Atoms, unquoted } from './atoms.js';
 import { INTEGER_MAX, LANGUAGE, STANDARD_MODULES } from './standard-modules.js';
@@ -50,7 +58,8 @@ const RADIXES: Readonly<Record<string, number>> = { b: 2, o: 8, h: 16 };
 
 const zeros = (length: number): readonly number[] => Array.from({ length }, () => 0);
 const within = (outer: Scope): Scope => ({ module: outer.module, names: new Map(), outer, depth: outer.depth });
-const lookUp = (name: string, scope: Scope | undefined): Meaning | undefined => scope && (scope.names.get(name) ?? lookUp(name, scope.outer));
+const lookUp = (name: string, scope: Scope | undefined): Meaning | undefined =>
+  scope && (scope.names.get(name) ?? lookUp(name, scope.outer));
 const placeOf = ({ from, to }: Expression | Token, { module }: Scope): Place => ({ module, from, to });
 const wrong = (message: string, { from }: Expression | Token, { module }: Scope): Error => errorAt('parse', { module, from }, message);
 
@@ -60,7 +69,12 @@ function aritiesOf(meaning: Meaning): readonly number[] {
 }
 
 const nativesOf = (operators: Readonly<Record<string, Native>>): Names =>
-  new Map(Object.entries(operators).map(([name, meaning]) => [name, { kind: 'definition', definition: { name, arities: meaning.arities, depth: 0, meaning } }]));
+  new Map(
+    Object.entries(operators).map(([name, meaning]) => [
+      name,
+      { kind: 'definition', definition: { name, arities: meaning.arities, depth: 0, meaning } },
+    ]),
+  );
 
 export class Resolver {
   readonly variables: string[] = [];
@@ -116,7 +130,12 @@ export class Resolver {
     const { arities } = definition;
     const depth = definition.depth + arities.length;
     const args = arities.map((_, at) => this.#term({ kind: 'bound', up: arities.length - 1 - at, isValue: false }, [], place, depth));
-    return this.#term({ kind: 'call', definition: target, up: depth - target.depth, name: target.name }, args, place, depth);
+    return this.#term(
+      { kind: 'call', definition: target, up: depth - target.depth, name: target.name, isForwarded: true },
+      args,
+      place,
+      depth,
+    );
   }
 
   #declared({ kind, name: { text }, arity }: Declaration): Meaning {
@@ -221,15 +240,18 @@ export class Resolver {
     const name = sameName(written.name.text);
     const earlier = scope.names.get(name);
     const announced = earlier?.kind === 'definition' && !this.constants.includes(earlier.definition) ? earlier.definition : undefined;
-    const isAnnounced = announced !== undefined && announced.meaning === undefined && announced.arities.length === written.parameters.length;
+    const isAnnounced =
+      announced !== undefined && announced.meaning === undefined && announced.arities.length === written.parameters.length;
     if (!isAnnounced) this.#checkNew(written.name, scope);
     const slot = isBound && !isAnnounced ? scope.depth++ : undefined;
     const arities = written.parameters.map(({ arity }) => arity);
     const definition = isAnnounced ? announced : { name, arities, depth: scope.depth, meaning: undefined };
-    const meaning: Meaning = slot === undefined ? { kind: 'definition', definition } : { kind: 'bound', slot, arity: 0, isValue: false, definition };
+    const meaning: Meaning =
+      slot === undefined ? { kind: 'definition', definition } : { kind: 'bound', slot, arity: 0, isValue: false, definition };
     if (written.kind === 'function') scope.names.set(name, meaning);
     const inner = this.#withParameters(written.parameters, { ...scope, depth: definition.depth });
-    definition.meaning = written.kind === 'function' ? this.#binder('function', written.body, inner, true) : this.#expression(written.body, inner);
+    definition.meaning =
+      written.kind === 'function' ? this.#binder('function', written.body, inner, true) : this.#expression(written.body, inner);
     this.#written.set(definition, written);
     this.#copies.set(written, [...(this.#copies.get(written) ?? []), definition]);
     return meaning;
@@ -247,7 +269,10 @@ export class Resolver {
       if (given === undefined && lookUp(name, scope) === undefined)
         throw wrong(`${token.text} has the parameter ${name}, which is not defined here; add WITH ${name} <- ...`, token, scope);
       const expression = given ?? { form: 'name', token: { ...token, text: name }, from: token.from, to: token.to, parts: [] };
-      const definition = arity > 0 ? this.#operator(expression, arity, scope) : { name, arities: [], depth: scope.depth, meaning: this.#expression(expression, scope) };
+      const definition =
+        arity > 0
+          ? this.#operator(expression, arity, scope)
+          : { name, arities: [], depth: scope.depth, meaning: this.#expression(expression, scope) };
       const meaning: Meaning = { kind: 'definition', definition };
       parameters.add(meaning);
       return meaning;
@@ -285,7 +310,12 @@ export class Resolver {
   #expression(expression: Expression, scope: Scope): Term {
     const { form, token, parts } = expression;
     const term = (shape: Shape, written: readonly Expression[] = parts): Term =>
-      this.#term(shape, written.map((part) => this.#expression(part, scope)), placeOf(expression, scope), scope.depth);
+      this.#term(
+        shape,
+        written.map((part) => this.#expression(part, scope)),
+        placeOf(expression, scope),
+        scope.depth,
+      );
     switch (form) {
       case 'literal':
         return term({ kind: 'value', value: token.text === 'OTHER' ? true : this.#literal(token, scope) });
@@ -352,7 +382,8 @@ export class Resolver {
     const { text } = token;
     if (text.startsWith('"')) return this.#atoms.string(unquoted(text));
     const number = text.startsWith('\\') ? Number.parseInt(text.slice(2), RADIXES[text.charAt(1).toLowerCase()]) : Number(text);
-    if (text.includes('.') || number > INTEGER_MAX) throw wrong(`TLC has no number ${text}; use integers up to ${INTEGER_MAX}`, token, scope);
+    if (text.includes('.') || number > INTEGER_MAX)
+      throw wrong(`TLC has no number ${text}; use integers up to ${INTEGER_MAX}`, token, scope);
     return number;
   }
 
@@ -370,7 +401,12 @@ export class Resolver {
       if (meaning.kind === 'bound' && meaning.definition !== undefined) definitions.push(meaning.definition);
     }
     this.#checkRecursive(units, scope);
-    return this.#term({ kind: 'let', definitions }, [this.#expression(partOf(expression, 0), scope)], placeOf(expression, outer), outer.depth);
+    return this.#term(
+      { kind: 'let', definitions },
+      [this.#expression(partOf(expression, 0), scope)],
+      placeOf(expression, outer),
+      outer.depth,
+    );
   }
 
   #binder(kind: Extract<Shape, { readonly widths: unknown }>['kind'], expression: Expression, outer: Scope, isLazy = false): Term {
@@ -407,7 +443,11 @@ export class Resolver {
       meaning = meaning === undefined ? lookUp(name, scope) : meaning.names.get(name);
       if (meaning === undefined) {
         const [module] = [...STANDARD_MODULES].find(([, { operators }]) => Object.hasOwn(operators, name)) ?? [];
-        throw wrong(`${token.text} is not defined; ${module === undefined ? 'define it before its first use' : `add ${module} to EXTENDS`}`, token, scope);
+        throw wrong(
+          `${token.text} is not defined; ${module === undefined ? 'define it before its first use' : `add ${module} to EXTENDS`}`,
+          token,
+          scope,
+        );
       }
       // What an instance takes from a module without parameters does not lie behind the instance's own.
       const ownDepth = meaning.kind === 'instance' ? meaning.depth : meaning.kind === 'definition' ? meaning.definition.depth : 0;
@@ -419,7 +459,8 @@ export class Resolver {
       args.push(...parts);
       arities.push(...aritiesOf(meaning));
     }
-    if (meaning === undefined || meaning.kind === 'instance') throw wrong(`${expression.token.text} is an instance; name one of its definitions with !`, expression, scope);
+    if (meaning === undefined || meaning.kind === 'instance')
+      throw wrong(`${expression.token.text} is an instance; name one of its definitions with !`, expression, scope);
     return { meaning, args, arities, depth: depth ?? 0, name: path.map(({ token }) => token.text).join('!') };
   }
 
@@ -443,7 +484,8 @@ export class Resolver {
       return this.#term({ kind: 'operator', definition, up: 0, name: arg.token.text }, [], placeOf(arg, scope), scope.depth);
     });
     if (meaning.kind === 'variable') return term(meaning, []);
-    if (meaning.kind === 'definition') return term({ kind: 'call', definition: meaning.definition, up: scope.depth - depth, name }, [...terms, ...passed]);
+    if (meaning.kind === 'definition')
+      return term({ kind: 'call', definition: meaning.definition, up: scope.depth - depth, name }, [...terms, ...passed]);
     const { slot, isValue, definition } = meaning;
     return term({ kind: 'bound', up: scope.depth - 1 - slot, isValue, ...(definition && { definition }) }, [...terms, ...passed]);
   }
@@ -457,7 +499,9 @@ export class Resolver {
     const scope = within(outer);
     for (const name of names) this.#bind(name, scope, 0, false);
     scope.depth = outer.depth + arity;
-    const passed = zeros(arity).map((_, at) => this.#term({ kind: 'bound', up: arity - 1 - at, isValue: false }, [], placeOf(expression, scope), scope.depth));
+    const passed = zeros(arity).map((_, at) =>
+      this.#term({ kind: 'bound', up: arity - 1 - at, isValue: false }, [], placeOf(expression, scope), scope.depth),
+    );
     const meaning = form === 'lambda' ? this.#expression(partOf(expression, 0), scope) : this.#application(expression, scope, passed);
     return { name: token.text, arities: zeros(arity), depth: outer.depth, meaning };
   }

@@ -53,7 +53,10 @@ class Search {
     this.initialCount = space.size;
     if (space.size === 0) {
       const { configName, module } = program.model;
-      throw new ModelCheckError('config', `${configName}: ${module} has no initial state, so nothing was checked; correct its initial predicate, constants or constraints`);
+      throw new ModelCheckError(
+        'config',
+        `${configName}: ${module} has no initial state, so nothing was checked; correct its initial predicate, constants or constraints`,
+      );
     }
     for (let source = 0; source < space.size; source++) {
       const state = space.state(source);
@@ -77,7 +80,9 @@ class Search {
   #begins(state: State): boolean {
     const { size } = this.space;
     const isNew = !this.#isInModel(state) || this.space.add(state, -1) === size;
-    const violated = isNew ? (this.#violated(this.#requirements.invariants, state) ?? this.#violated(this.#requirements.initially, state)) : undefined;
+    const violated = isNew
+      ? (this.#violated(this.#requirements.invariants, state) ?? this.#violated(this.#requirements.initially, state))
+      : undefined;
     if (violated !== undefined) this.#failure = { verdict: 'violated', invariant: violated, path: [state] };
     return violated !== undefined;
   }
@@ -110,13 +115,17 @@ class Search {
 }
 
 /** The disjuncts of `Next` as they are written, so that an error can name the one that forgets a variable. */
-const disjunctsOf = (term: Term): readonly Disjunct[] => (term.kind === 'or' ? term.parts.flatMap(disjunctsOf) : [{ term, bindings: NO_BINDINGS }]);
+const disjunctsOf = (term: Term): readonly Disjunct[] =>
+  term.kind === 'or' ? term.parts.flatMap(disjunctsOf) : [{ term, bindings: NO_BINDINGS }];
 
 function traceOf(program: Program, behaviour: Behaviour, path: readonly State[]): readonly TraceStep[] {
   return path.map((state, at) => {
     const before = path[at - 1];
     const isIt = (next: State): boolean => next.every((value, index) => isSame(value, itemAt(state, index)));
-    return { action: (before && stepFrom(program, behaviour, before, isIt)?.action) ?? null, state: plainStateOf(state, program.machine.variables) };
+    return {
+      action: (before && stepFrom(program, behaviour, before, isIt)?.action) ?? null,
+      state: plainStateOf(state, program.machine.variables),
+    };
   });
 }
 
@@ -126,19 +135,29 @@ export function checkModel(model: Model, options: SearchOptions & { readonly tra
   const { specification, init, next, invariants, properties } = program.config;
   program.checkAssumptions();
   // Such a configuration only checks the assumptions.
-  if ((specification ?? init ?? next ?? invariants[0] ?? properties[0]) === undefined) return { verdict: 'holds', distinctStates: 0, depth: 0, trace: [] };
+  if ((specification ?? init ?? next ?? invariants[0] ?? properties[0]) === undefined)
+    return { verdict: 'holds', distinctStates: 0, depth: 0, trace: [] };
   const behaviour = program.behaviour();
   const requirements = requirementsOf(program);
   const [temporal] = requirements.temporal;
   if (temporal !== undefined)
-    throw new ModelCheckError('unsupported', `${model.configName}: the embedded model checker lacks temporal properties such as ${temporal.name}`);
+    throw new ModelCheckError(
+      'unsupported',
+      `${model.configName}: the embedded model checker lacks temporal properties such as ${temporal.name}`,
+    );
   const search = new Search(program, behaviour, requirements, options);
   const { space } = search;
   return program.evaluating(() => {
     const failure = search.run(disjunctsOf(behaviour.next));
-    if (failure === undefined) return { verdict: 'holds', distinctStates: space.size, depth: space.pathTo(space.size - 1).length, trace: [] };
+    if (failure === undefined)
+      return { verdict: 'holds', distinctStates: space.size, depth: space.pathTo(space.size - 1).length, trace: [] };
     const { path, ...verdict } = failure;
-    return { ...verdict, distinctStates: space.size, depth: path.length, trace: options.traceless ? [] : traceOf(program, behaviour, path) };
+    return {
+      ...verdict,
+      distinctStates: space.size,
+      depth: path.length,
+      trace: options.traceless ? [] : traceOf(program, behaviour, path),
+    };
   });
 }
 
@@ -147,7 +166,10 @@ export function exploreModel(model: Model, options: SearchOptions): StoredGraph 
   const program = new Program(model);
   const [reduction] = program.config.searchOptions;
   if (reduction !== undefined)
-    throw new ModelCheckError('unsupported', `${model.configName} has ${reduction}, which would make the state graph incomplete; remove it`);
+    throw new ModelCheckError(
+      'unsupported',
+      `${model.configName} has ${reduction}, which would make the state graph incomplete; remove it`,
+    );
   program.checkAssumptions();
   const behaviour = program.behaviour();
   const actions = actionsOf(program, behaviour);
@@ -155,7 +177,10 @@ export function exploreModel(model: Model, options: SearchOptions): StoredGraph 
   const steps: (readonly [number, number, number])[] = [];
   const failure = program.evaluating(() => search.run(actions, (source, action, target) => steps.push([source, action, target])));
   if (failure !== undefined)
-    throw new ModelCheckError('violated', `${model.configName}: ${failure.invariant ?? failure.verdict} fails, so the state graph of ${model.module} is incomplete`);
+    throw new ModelCheckError(
+      'violated',
+      `${model.configName}: ${failure.invariant ?? failure.verdict} fails, so the state graph of ${model.module} is incomplete`,
+    );
   const plains = new Map<Value, TlaValue>();
   const plain = (value: Value): TlaValue => {
     if (!plains.has(value)) plains.set(value, plainOf(value));
@@ -184,7 +209,8 @@ export function nameSteps(model: Model, path: readonly TlaState[]): readonly Tra
       if (isAt(0)(state)) step = { action: null, state };
       return step !== undefined;
     });
-    while (step !== undefined && actions.push(step.action) < path.length) step = stepFrom(program, behaviour, step.state, isAt(actions.length));
+    while (step !== undefined && actions.push(step.action) < path.length)
+      step = stepFrom(program, behaviour, step.state, isAt(actions.length));
     return actions;
   });
 }

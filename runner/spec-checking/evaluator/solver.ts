@@ -66,15 +66,21 @@ export class Solvers {
     return solver;
   };
 
-  /** One formula after the other. Once all variables have a value, TLC only evaluates the remaining ones, and so does not branch in them. */
-  all(terms: readonly Term[], rest: Solver): Solver {
+  /** One formula after the other. */
+  all([first, ...others]: readonly Term[], rest: Solver): Solver {
+    return first === undefined ? rest : this.of(first, this.later(others, rest));
+  }
+
+  /** The same for conjuncts that follow another one. */
+  later(terms: readonly Term[], rest: Solver): Solver {
+    return terms.reduceRight((later, term) => this.unlessComplete(term, this.of(term, later), later), rest);
+  }
+
+  /** Once all variables have a value, TLC only evaluates a further conjunct, and so does not branch in it. */
+  unlessComplete(conjunct: Term, solver: Solver, rest: Solver): Solver {
     const machine = this.#machine;
-    return terms.reduceRight((later, term, at): Solver => {
-      const solver = this.of(term, later);
-      if (at === 0) return solver;
-      const holds = this.#expressions.condition(term);
-      return (bindings, then) => (machine.unassigned > 0 ? solver(bindings, then) : holds(bindings) && later(bindings, then));
-    }, rest);
+    const holds = this.#expressions.condition(conjunct);
+    return (bindings, then) => (machine.unassigned > 0 ? solver(bindings, then) : holds(bindings) && rest(bindings, then));
   }
 
   /** For a formula that leads to others, which `inner` compiles: a disjunction, `\E`, `IF`, `CASE`, `LET` or a call. Otherwise undefined. */
@@ -129,16 +135,21 @@ export class Solvers {
       return (bindings, then) => solver(enter(bindings), after(rest, bindings, then));
     }
     const test = this.#test(this.#expressions.unchanged(term), rest);
-    if (term.kind === 'bound' && term.parts.length === 0) return this.#throughArgument(term, rest, test, (argument) => this.#kept(argument));
+    if (term.kind === 'bound' && term.parts.length === 0)
+      return this.#throughArgument(term, rest, test, (argument) => this.#kept(argument));
     if (index < 0) return test;
     const value = this.#expressions.value(term);
-    return (bindings, then) => (machine.target[index] === undefined ? machine.assign(index, value(bindings), rest, bindings, then) : test(bindings, then));
+    return (bindings, then) =>
+      machine.target[index] === undefined ? machine.assign(index, value(bindings), rest, bindings, then) : test(bindings, then);
   }
 
   /** `<<action>>_subscript`. */
   changing(action: Term, subscript: Term, rest: Solver): Solver {
     const isUnchanged = this.#expressions.unchanged(subscript);
-    return this.of(action, this.#test((bindings) => !isUnchanged(bindings), rest));
+    return this.of(
+      action,
+      this.#test((bindings) => !isUnchanged(bindings), rest),
+    );
   }
 
   #kept(term: Term): Solver {
@@ -168,7 +179,9 @@ export class Solvers {
       case 'bound':
         return term.parts.length === 0 ? this.#throughArgument(term, rest, test(), this.of) : this.#throughOperator(term, rest);
       case 'call':
-        return (term.name === '=' || term.name === '\\in') && variableOf(partOf(term, 0), undefined, this.#isPrimed) !== -1 ? this.#assignment(term, rest, test()) : test();
+        return (term.name === '=' || term.name === '\\in') && variableOf(partOf(term, 0), undefined, this.#isPrimed) !== -1
+          ? this.#assignment(term, rest, test())
+          : test();
       case 'unchanged':
         return this.#isPrimed ? this.unchanged(partOf(term, 0), rest) : test();
       case 'box': {

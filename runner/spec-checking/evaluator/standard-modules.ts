@@ -2,9 +2,41 @@
 import { ModelCheckError } from '../model-checkers/model-check-error.js';
 import { NEGATIVE } from '../model-checkers/tla/operators.js';
 import type { Atoms } from './atoms.js';
-import { ANY, difference, functionOf, INT, intersection, interval, isSubset, NAT, pairsOf, STRING, sequenceOf, sequencesOf, setOf, subsetsOf, union, unionOfAll } from './collections.js';
+import {
+  ANY,
+  difference,
+  functionOf,
+  INT,
+  intersection,
+  interval,
+  isSubset,
+  NAT,
+  pairsOf,
+  STRING,
+  sequenceOf,
+  sequencesOf,
+  setOf,
+  subsetsOf,
+  union,
+  unionOfAll,
+} from './collections.js';
 import type { Native } from './terms.js';
-import { Atom, asBoolean, asFunction, asNumber, asSequence, asSet, EvaluationError, equals, FunctionValue, itemAt, SetValue, shown, textOf, type Value } from './values.js';
+import {
+  Atom,
+  asBoolean,
+  asFunction,
+  asNumber,
+  asSequence,
+  asSet,
+  EvaluationError,
+  equals,
+  FunctionValue,
+  itemAt,
+  SetValue,
+  shown,
+  textOf,
+  type Value,
+} from './values.js';
 
 export interface StandardModule {
   readonly extended: readonly string[];
@@ -24,7 +56,8 @@ const plain = (compute: Operator): Native => ({ arities: Array.from({ length: co
 const lacking = (...arities: number[]): Native => ({ arities, compute: undefined });
 
 function integer(number: number): number {
-  if (number > INTEGER_MAX || number < -INTEGER_MAX - 1) throw new EvaluationError('the result overflows the integers of 32 bits that TLC has');
+  if (number > INTEGER_MAX || number < -INTEGER_MAX - 1)
+    throw new EvaluationError('the result overflows the integers of 32 bits that TLC has');
   // Also turns -0 into 0.
   return number | 0;
 }
@@ -78,7 +111,10 @@ const NATURALS: StandardModule['operators'] = {
 const isString = (value: Value): value is Atom => value instanceof Atom && value.kind !== 'model';
 
 /** An operator on sequences that TLC also applies to strings. */
-function onSequences(arity: number, compute: <Item>(items: readonly Item[], others: readonly Value[], itemsOf: (value: Value) => readonly Item[]) => readonly Item[]): Native {
+function onSequences(
+  arity: number,
+  compute: <Item>(items: readonly Item[], others: readonly Value[], itemsOf: (value: Value) => readonly Item[]) => readonly Item[],
+): Native {
   const charactersOf = (value: Value): readonly string[] => {
     if (isString(value)) return value.text.split('');
     throw new EvaluationError(`${shown(value)} is not a string`);
@@ -88,7 +124,9 @@ function onSequences(arity: number, compute: <Item>(items: readonly Item[], othe
     compute:
       (atoms: Atoms) =>
       (first: Value, ...others: Value[]) =>
-        isString(first) ? atoms.string(compute(charactersOf(first), others, charactersOf).join('')) : sequenceOf(compute(asSequence(first), others, asSequence)),
+        isString(first)
+          ? atoms.string(compute(charactersOf(first), others, charactersOf).join(''))
+          : sequenceOf(compute(asSequence(first), others, asSequence)),
   };
 }
 
@@ -138,7 +176,8 @@ const TLC: StandardModule['operators'] = {
   }),
   Permutations: plain((members) => {
     const set = asSet(members);
-    if (set.size > PERMUTED_MAX) throw new ModelCheckError('unsupported', `the embedded model checker lacks Permutations of over ${PERMUTED_MAX} values`);
+    if (set.size > PERMUTED_MAX)
+      throw new ModelCheckError('unsupported', `the embedded model checker lacks Permutations of over ${PERMUTED_MAX} values`);
     return new SetValue(permutationsOf(set.items).map((values) => new FunctionValue(set, values)));
   }),
   SortSeq: {
@@ -209,7 +248,12 @@ export const STANDARD_MODULES: ReadonlyMap<string, StandardModule> = new Map(
       operators: { Int: plain(() => INT), [NEGATIVE]: plain((a) => integer(-asNumber(a))) },
       words: 'Int a 0',
     },
-    Reals: { extended: ['Integers'], instantiated: [], operators: { Real: lacking(), '/': lacking(0, 0), Infinity: lacking() }, words: 'Real a b m i r' },
+    Reals: {
+      extended: ['Integers'],
+      instantiated: [],
+      operators: { Real: lacking(), '/': lacking(0, 0), Infinity: lacking() },
+      words: 'Real a b m i r',
+    },
     Sequences: { extended: [], instantiated: ['Naturals'], operators: SEQUENCES, words: 'Seq S 1 n Nat Len s t i e Head Tail m Test F 0' },
     FiniteSets: {
       extended: [],
@@ -217,7 +261,17 @@ export const STANDARD_MODULES: ReadonlyMap<string, StandardModule> = new Map(
       operators: { IsFiniteSet: plain((set) => asSet(set).isEnumerable), Cardinality: plain((set) => integer(asSet(set).size)) },
       words: 'S seq Seq s n 1 Len CS T 0 x',
     },
-    TLC: { extended: [], instantiated: ['Naturals', 'Sequences', 'FiniteSets'], operators: TLC, words: 'out val v n Nat i d e x f g S w s Op Perm p 1 Len j Any a b' },
-    Bags: { extended: ['TLC'], instantiated: ['Naturals'], operators: BAGS, words: 'B n Nat 0 S e 1 B1 B2 d Sum f DSum elt x y i r s RSB BB F' },
+    TLC: {
+      extended: [],
+      instantiated: ['Naturals', 'Sequences', 'FiniteSets'],
+      operators: TLC,
+      words: 'out val v n Nat i d e x f g S w s Op Perm p 1 Len j Any a b',
+    },
+    Bags: {
+      extended: ['TLC'],
+      instantiated: ['Naturals'],
+      operators: BAGS,
+      words: 'B n Nat 0 S e 1 B1 B2 d Sum f DSum elt x y i r s RSB BB F',
+    },
   }),
 );

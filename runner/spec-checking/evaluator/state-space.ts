@@ -53,7 +53,10 @@ export class StateSpace {
     if (this.#rows !== this.#keys.cells) for (const cell of row) this.#rows.push(cell);
     if (this.size > this.#options.bounds.states) {
       const { module, configName } = this.#program.model;
-      throw new ModelCheckError('states-bound', `${module} with ${configName} has more than ${this.#options.bounds.states} states; check a smaller model`);
+      throw new ModelCheckError(
+        'states-bound',
+        `${module} with ${configName} has more than ${this.#options.bounds.states} states; check a smaller model`,
+      );
     }
     if (this.size % STATES_PER_LOOK === 0) this.#look(id);
     return id;

@@ -12,7 +12,9 @@ function modelValueOf(value: Value): Atom {
 
 /** All products of the given permutations, without the identity. */
 function groupOf(given: Value): readonly Permutation[] {
-  const generators = asSet(given).items.map((one) => new Map(pairsOf(asFunction(one)).map(([from, to]) => [modelValueOf(from), modelValueOf(to)])));
+  const generators = asSet(given).items.map(
+    (one) => new Map(pairsOf(asFunction(one)).map(([from, to]) => [modelValueOf(from), modelValueOf(to)])),
+  );
   const atoms = [...new Set(generators.flatMap((one) => [...one.keys()]))];
   const keyOf = (images: readonly Atom[]): string => images.map(({ text }) => text).join();
   const group = new Map([[keyOf(atoms), atoms]]);
@@ -63,7 +65,8 @@ export class Symmetry {
       };
       let at = 0;
       while (at < row.length && imageOf(itemAt(row, at)) === least[at]) at++;
-      if (at < row.length && compare(itemAt(table.values, imageOf(itemAt(row, at))), itemAt(table.values, itemAt(least, at))) < 0) least = row.map(imageOf);
+      if (at < row.length && compare(itemAt(table.values, imageOf(itemAt(row, at))), itemAt(table.values, itemAt(least, at))) < 0)
+        least = row.map(imageOf);
     }
     return least;
   }

@@ -38,6 +38,13 @@ export interface Definition {
 
 export const bodyOf = ({ meaning }: Definition): Term | undefined => (meaning !== undefined && 'kind' in meaning ? meaning : undefined);
 
+/** The definition that this one only passes its arguments to, as one does that the configuration replaces. Otherwise itself. */
+export function originalOf(definition: Definition, seen: readonly Definition[] = []): Definition {
+  const body = bodyOf(definition);
+  const isForwarded = body?.kind === 'call' && body.isForwarded === true && bodyOf(body.definition) !== undefined;
+  return isForwarded && !seen.includes(definition) ? originalOf(body.definition, [...seen, definition]) : definition;
+}
+
 /** These are not evaluated like operators: some operands are skipped, or read in another state. */
 export type Connective = 'and' | 'or' | 'implies' | 'if' | 'prime' | 'unchanged' | 'enabled' | Temporal;
 type Temporal = 'always' | 'eventually' | 'leadsTo';
@@ -49,11 +56,21 @@ export type Shape =
   /** A parameter, a bound name, `@`, or a definition of `LET` without parameters. The parts are the arguments of an operator parameter. */
   | { readonly kind: 'bound'; readonly up: number; readonly isValue: boolean; readonly definition?: Definition }
   /** An `operator` is passed as an argument. `name` has the instances before it. */
-  | { readonly kind: 'call' | 'operator'; readonly definition: Definition; readonly up: number; readonly name: string }
+  | {
+      readonly kind: 'call' | 'operator';
+      readonly definition: Definition;
+      readonly up: number;
+      readonly name: string;
+      readonly isForwarded?: true;
+    }
   /** Binds the definitions without parameters, one after the other. */
   | { readonly kind: 'let'; readonly definitions: readonly Definition[] }
   /** The parts are the sets, and then the body. For each set, `widths` has the length of its tuple of names, or 0 for one name. */
-  | { readonly kind: 'forall' | 'exists' | 'choose' | 'filter' | 'image' | 'function'; readonly widths: readonly number[]; readonly isLazy: boolean }
+  | {
+      readonly kind: 'forall' | 'exists' | 'choose' | 'filter' | 'image' | 'function';
+      readonly widths: readonly number[];
+      readonly isLazy: boolean;
+    }
   | { readonly kind: 'record' | 'records'; readonly fields: readonly Atom[] }
   /** Conditions and values in turn. */
   | { readonly kind: 'case' }

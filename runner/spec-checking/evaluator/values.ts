@@ -202,7 +202,8 @@ export function equals(a: Value, b: Value): boolean {
 
 export const isUntypedModelValue = (value: Value): boolean => value instanceof Atom && value.kind !== 'string' && value.type === '';
 
-const incomparable = (a: Value, b: Value): EvaluationError => new EvaluationError(`${described(a)} cannot be compared with ${described(b)}`);
+const incomparable = (a: Value, b: Value): EvaluationError =>
+  new EvaluationError(`${described(a)} cannot be compared with ${described(b)}`);
 
 /** Like `equals`, but values of different kinds just differ. One variable may hold both in different states. */
 export function isSame(a: Value, b: Value): boolean {

@@ -2,24 +2,21 @@
  * Has TLC say why it rejects a step. In place of that step, it evaluates the conjuncts of the action in order, then `Next`, the logged state,
  * the invariants and the action properties. It prints the number of each part that it reaches, and the last one is the reason.
  */
-import { isObject } from '../../../src/core/values.js';
+import type { LoggedStep } from '../../../src/core/mapping.js';
 import { ModelCheckError } from '../model-checkers/model-check-error.js';
 import type { Definition } from './definitions.js';
-import { type Reason, stepsOf, valueText } from './follow.js';
+import { type Reason, stepsOf } from './follow.js';
 import { HIDDEN_MAX } from './follow-all.js';
 import { actionFormula, followModule, MARK, type Probe, stateFormulas } from './follow-module.js';
 import type { Requirement } from './followed-spec.js';
-import { callText, copyOf, formOf, oneLineOf, parametersOf, placeOf, type Tokens } from './formula.js';
+import { callText, copyOf, formOf, parametersOf, type Tokens } from './formula.js';
+import { differingValue, falseConjunct, noSuchStep, notOffered, violatedRequirement, withState } from './reasons.js';
 import { runModule, type Tlc } from './run-module.js';
-import { sentenceOf, sentenceOfDefinition, withoutBugs } from './sentences.js';
+import { withoutBugs } from './sentences.js';
 import type { Follower, Shape } from './shapes.js';
 
 /** The reason, if this part is the last that TLC reaches. `shown` is what TLC has printed with it, and `line` the step. */
 type Part = (shown: string, line: string) => Omit<Reason, 'state'>;
-
-const TEXT_LENGTH_MAX = 200;
-const STATE_LENGTH_MAX = 1_200;
-const cut = (text: string, length = TEXT_LENGTH_MAX): string => (text.length <= length ? text : `${text.slice(0, length)}...`);
 
 class Probes implements Probe {
   /** `depth` counts the parts of its alternative before it. Of several alternatives, the one that gets furthest has the reason. */
@@ -38,17 +35,11 @@ class Probes implements Probe {
     const { spec } = this.#follower;
     const { action = '', variables } = shape;
     const definition = spec.byName.get(action);
-    const next = spec.next.trim();
-    const noStep = { why: `${next} has no such step; check its arguments` };
-    const notOffered: Part = (_, line) => {
-      const args = argsOf(action, line);
-      const isExact = args.length === definition?.parameters.length && !args.some(isObject);
-      return isExact ? { ...noStep, isNotOffered: true } : { why: `${next} offers ${action} no such arguments` };
-    };
+    const noStep = noSuchStep(spec);
     this.#depth = 0;
     return [
       `$TLC!PrintT(<<"${MARK}", $run, "state", [${spec.variables.map((name) => `${name} |-> ${name}`).join(', ')}]>>)`,
-      this.#reached(notOffered),
+      this.#reached((_, line) => notOffered(stepIn(line, action), spec)),
       actionFormula(shape, values, this.#follower, definitions, definition && this.#probed(action, definition, definitions, noStep)),
       ...(shape.needsNext ? ['$SpecNext'] : []),
       ...stateFormulas(shape, values).flatMap((formula, at) => [this.#reached(differs(variables[at] ?? ''), `${variables[at]}'`), formula]),
@@ -63,16 +54,7 @@ class Probes implements Probe {
 
   #required(requirements: readonly Requirement[], prime: string): readonly string[] {
     return requirements.flatMap(({ name, formula }) => {
-      const definition = this.#follower.spec.byName.get(name);
-      const place = definition === undefined ? '' : ` (${placeOf(definition.body, definition.file)})`;
-      return [
-        this.#reached(() => ({
-          why: `it violates ${name}${place}`,
-          violated: name,
-          sentence: definition && sentenceOfDefinition(definition),
-        })),
-        `(IF (${formula})${prime} THEN TRUE ELSE FALSE)`,
-      ];
+      return [this.#reached(() => violatedRequirement(name, this.#follower.spec)), `(IF (${formula})${prime} THEN TRUE ELSE FALSE)`];
     });
   }
 
@@ -94,26 +76,21 @@ class Probes implements Probe {
     const form = formOf(tokens);
     const inner = (part: Tokens): string => `(${this.#conjuncts(part, definition)})`;
     if (form.kind === 'and') return form.parts.map(inner).join(' /\\ ');
-    const reached = this.#reached((_, line) => ({
-      why: `${cut(isExact ? withoutBugs(tokens) : oneLineOf(tokens))} is false (${placeOf(tokens, file)})`,
-      sentence: sentenceOf(tokens, definition, spec)?.replaceAll(/\{(\w+)\}/g, (all, name: string) => {
-        const arg = argsOf(definition.name, line)[parametersOf(definition).indexOf(name)] ?? all;
-        return typeof arg === 'string' ? arg : valueText(arg);
-      }),
-    }));
+    const text = isExact ? withoutBugs(tokens) : undefined;
+    const reached = this.#reached((_, line) => falseConjunct(tokens, file, stepIn(line, definition.name), spec, text));
     if (form.kind === 'binder') return `${reached} /\\ ${copyOf(form.head, file)}${inner(form.body)}`;
     if (form.kind === 'if') return `IF (${copyOf(form.condition, file)}) THEN ${form.branches.map(inner).join(' ELSE ')}`;
     return `${reached} /\\ (${copyOf(tokens, file)})`;
   }
 }
 
-const argsOf = (action: string, line: string): readonly unknown[] => stepsOf(line).find((step) => step.action === action)?.args ?? [];
+const stepIn = (line: string, action: string): LoggedStep => stepsOf(line).find((step) => step.action === action) ?? { action };
 
 const differs =
   (variable: string): Part =>
   (shown, line) => {
     const logged = stepsOf(line).find(({ state }) => state?.[variable] !== undefined)?.state?.[variable];
-    return { why: `it has ${variable} = ${cut(valueText(logged))}, and the spec ${variable} = ${cut(shown)}` };
+    return differingValue(variable, logged, shown);
   };
 
 /**
@@ -170,7 +147,6 @@ async function probed(
     const line = instances[at]?.split('\n').at(-1) ?? '';
     const reason = probe.parts[best]?.part(shown, line);
     const ofLast = last === best ? undefined : probe.parts[last]?.part(lastShown, line);
-    const state = bestState === '' ? {} : { state: cut(bestState, STATE_LENGTH_MAX) };
-    return reason && { ...reason, ...state, ...(ofLast?.isNotOffered && { isNotOffered: true }) };
+    return reason && { ...(bestState === '' ? reason : withState(reason, bestState)), ...(ofLast?.isNotOffered && { isNotOffered: true }) };
   });
 }

@@ -1,19 +1,16 @@
 /** Has TLC follow many instances of one spec, in as few starts as possible. */
 import type { Model } from '../../../src/core/tla.js';
 import { ModelCheckError } from '../model-checkers/model-check-error.js';
-import { type Outcome, stepsOf, stepText } from './follow.js';
-import { followModule, STATES_MAX } from './follow-module.js';
+import { HIDDEN_BOUNDS, type Outcome, STATES_MAX, stepAt, stepTextAt } from './follow.js';
+import { followModule } from './follow-module.js';
 import { hasLargeInteger } from './logged-values.js';
 import { runModule, type Tlc } from './run-module.js';
 import type { Follower } from './shapes.js';
 
-/** Hidden steps in a row. Most instances need few, and each further one may multiply the states. */
-const HIDDEN_BOUNDS = [2, 8, 64] as const;
 /** With more steps, printing the progress of all costs more than a second start for the rejected ones. */
 const PROGRESS_CHARACTERS_MAX = 500_000;
 /** An error ends TLC, and the other instances need another start. */
 const RESTARTS_MAX = 24;
-const STEP_LENGTH_MAX = 300;
 
 /** Instances for one start of TLC. `round` is an index of `HIDDEN_BOUNDS`. */
 interface Batch {
@@ -26,8 +23,6 @@ const undecided = (why: string): Outcome => ({ kind: 'undecided', why });
 
 /** The lines of an instance up to this step. */
 export const linesUpTo = (lines: string, at: number): string => lines.split('\n', Math.max(at, 0) + 1).join('\n');
-export const stepAt = (lines: string, at: number) => stepsOf(lines.split('\n')[Math.max(at, 0)] ?? '[]');
-export const stepTextAt = (lines: string, at: number): string => stepText(stepAt(lines, at)).slice(0, STEP_LENGTH_MAX);
 
 /**
  * The outcome of each instance, by its `lines`. Equal instances are followed once. Rejects with ModelCheckError if TLC cannot start, or cannot

@@ -6,7 +6,7 @@
  * Here, `$` begins a name of the generated module. It becomes a prefix that the spec does not use.
  */
 import type { Model } from '../../../src/core/tla.js';
-import { NO_STEP, stepsOf } from './follow.js';
+import { NO_STEP, STATES_MAX, stepsOf } from './follow.js';
 import { callText } from './formula.js';
 import { literalOf, VALUE_OPERATORS } from './logged-values.js';
 import { type Follower, modelValueName, type Shape, shapedStep, valueCount } from './shapes.js';
@@ -37,9 +37,6 @@ export interface FollowModule {
 
 /** Begins the lines that TLC prints for us. */
 export const MARK = 'kelpie-dst';
-
-/** States of one instance, if its steps leave choices. */
-export const STATES_MAX = 100_000;
 
 const DIGITS = '0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ';
 

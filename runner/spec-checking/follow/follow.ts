@@ -1,7 +1,7 @@
 /**
- * Contract of this directory: TLC follows the steps of runs through an unchanged spec, without its state graph. `step-recorder.ts` collects
- * the steps of a run. `follow-module.ts` writes those of many runs into a module that extends the spec. `follow-all.ts` starts TLC, and
- * `explain.ts` has it name the reason for a rejection.
+ * Contract of this directory: the steps of runs are followed through an unchanged spec, without its state graph. `step-recorder.ts` collects
+ * the steps of a run, and `step-evaluator.ts` follows them with the embedded evaluator. For TLC, `follow-module.ts` writes those of many runs
+ * into a module that extends the spec. `follow-all.ts` starts TLC, and `explain.ts` has it name the reason for a rejection.
  */
 import type { LoggedStep } from '../../../src/core/mapping.js';
 import type { Verdict } from '../../../src/core/run.js';
@@ -50,8 +50,14 @@ export type Outcome =
   | { readonly kind: 'rejected'; readonly at: number; readonly reason?: Reason }
   | { readonly kind: 'undecided'; readonly why: string };
 
-/** Whether TLC can change this verdict. */
-export const awaitsTlc = (verdict: Verdict): boolean => !['violation', 'spec-divergence', 'nondeterminism'].includes(verdict);
+/** Hidden steps in a row. Most instances need few, and each further one may multiply the states. */
+export const HIDDEN_BOUNDS = [2, 8, 64] as const;
+
+/** States of one instance, if its steps leave choices. */
+export const STATES_MAX = 100_000;
+
+/** Whether a rejected step can change this verdict. */
+export const awaitsSteps = (verdict: Verdict): boolean => !['violation', 'spec-divergence', 'nondeterminism'].includes(verdict);
 
 /** In place of an action, it says that the spec stays in its state. No definition can have this name. */
 export const NO_STEP = 'UNCHANGED';
@@ -78,6 +84,11 @@ export const stepText = (steps: readonly LoggedStep[]): string =>
       return state === undefined ? call : `${call} with ${valueText(state)}`;
     })
     .join(' or ');
+
+const STEP_LENGTH_MAX = 300;
+
+export const stepAt = (lines: string, at: number) => stepsOf(lines.split('\n')[Math.max(at, 0)] ?? '[]');
+export const stepTextAt = (lines: string, at: number): string => stepText(stepAt(lines, at)).slice(0, STEP_LENGTH_MAX);
 
 export const valueText = (value: unknown): string =>
   JSON.stringify(value, (key, part: unknown) => {

@@ -1,33 +1,29 @@
-/** TLC follows logged steps through unchanged specs. The cases of one spec share a start of TLC. */
+/** The evaluator and TLC follow logged steps through unchanged specs. The cases of one spec share a start of TLC. */
 // @module-tag slow
 import { describe, expect, test } from 'vitest';
 import { randomOf } from '../../../src/sim/random.js';
 import { tlcPlace } from '../../fixtures/installed-tlc.js';
 import { lineOf } from './follow.js';
 import { followerOf } from './followers.js';
-import { followedOf, judgeAll } from './judge.js';
+import { judgeAll } from './judge.js';
+import { followedOf } from './judgement.js';
+import { StepEvaluator } from './step-evaluator.js';
 
 function mappingOf(source, config, { hidden = [], others = [] } = {}) {
   const module = /MODULE (\w+)/.exec(source)[1];
   return { module, hidden, written: { module, source, config, configName: `${module}.cfg`, others } };
 }
 
-/** `accepted`, or the result with its reason, for each list of steps. */
-async function judged(mapping, runs, explains = true) {
-  const steps = runs.map((run) => {
-    const lines = run.map((step) => lineOf([step])).join('\n');
-    return [{ module: mapping.module, instances: [{ instance: 'it', lines }], names: [], actions: run.length, steps: run.length }];
-  });
-  const judgements = await judgeAll(steps, [mapping], { explains });
-  return judgements.map(([one]) => [followedOf(one).result, followedOf(one).reason].filter(Boolean).join(': '));
-}
-
-async function expectAll(mapping, cases) {
-  const results = await judged(
-    mapping,
-    cases.map(([steps]) => steps),
-  );
-  expect(results).toEqual(cases.map(([, text]) => (text === 'accepted' ? text : expect.stringContaining(text))));
+async function evaluateAll(runs, [mapping]) {
+  const evaluator = new StepEvaluator(followerOf(mapping));
+  const judgements = [];
+  for (const [{ module, actions, instances }] of runs) {
+    const outcome = await evaluator.outcomeOf(instances[0].lines);
+    judgements.push([
+      { engine: 'embedded', module, actions, objections: outcome.kind === 'accepted' ? [] : [{ ...instances[0], ...outcome }] },
+    ]);
+  }
+  return judgements;
 }
 
 const BANK = String.raw`---- MODULE Bank ----
@@ -53,7 +49,31 @@ StaysFrozen == [][frozen \subseteq frozen']_vars
 
 const pay = (...args) => ({ action: 'Pay', args });
 
-describe.skipIf(tlcPlace === undefined)('TLC', () => {
+describe('the evaluator', () => followsSteps(false));
+describe.skipIf(tlcPlace === undefined)('TLC', () => followsSteps(true));
+
+function followsSteps(isTlc) {
+  /** Each start of TLC takes a second. */
+  const costly = isTlc ? { tags: 'full' } : {};
+
+  /** `accepted`, or the result with its reason, for each list of steps. */
+  async function judged(mapping, runs, explains = true) {
+    const steps = runs.map((run) => {
+      const lines = run.map((step) => lineOf([step])).join('\n');
+      return [{ module: mapping.module, instances: [{ instance: 'it', lines }], names: [], actions: run.length, steps: run.length }];
+    });
+    const judgements = await (isTlc ? judgeAll : evaluateAll)(steps, [mapping], { explains });
+    return judgements.map(([one]) => [followedOf(one).result, followedOf(one).reason].filter(Boolean).join(': '));
+  }
+
+  async function expectAll(mapping, cases) {
+    const results = await judged(
+      mapping,
+      cases.map(([steps]) => steps),
+    );
+    expect(results).toEqual(cases.map(([, text]) => (text === 'accepted' ? text : expect.stringContaining(text))));
+  }
+
   test('accepts the steps of a spec without a bound, and gives each rejection its own reason', () =>
     expectAll(mappingOf(BANK, 'SPECIFICATION Spec\nCONSTANT Owners = {ann, ben}\nINVARIANT Covered\nPROPERTY StaysFrozen'), [
       [Array.from({ length: 300 }, () => pay('ann', 5)), 'accepted'],
@@ -82,7 +102,7 @@ describe.skipIf(tlcPlace === undefined)('TLC', () => {
       [[pay('ann', '2')], 'accepted'],
     ]));
 
-  test('takes an argument from an infinite set, and blames no run for what it cannot evaluate', { tags: 'full' }, () => {
+  test('takes an argument from an infinite set, and blames no run for what it cannot evaluate', costly, () => {
     const source = String.raw`---- MODULE Tickets ----
 EXTENDS Integers, TLC
 CONSTANT Numbers
@@ -105,13 +125,22 @@ Next == Double \/ Sink \/ Begin \/ (\E id \in DOMAIN calls : Call(id)) \/ \E n \
       [[issue(3), issue('70000')], 'accepted'],
       [
         [issue(3), issue(3)],
-        'rejected: the condition "A ticket is new" does not hold: TLC rejects Issue(3), because Fresh(number) is false',
+        `rejected: the condition "A ticket is new" does not hold: ${isTlc ? 'TLC rejects' : 'the spec forbids'} Issue(3), because Fresh(number) is false`,
       ],
-      ...[-1, 13, 14].map((number) => [[issue(number)], 'because Next has no such step']),
+      [[issue(-1)], isTlc ? 'because Next has no such step' : 'because Fresh(number) is false'],
+      ...[13, 14].map((number) => [[issue(number)], 'because Next has no such step']),
       [[{ action: 'Begin' }, { action: 'Call', args: ['b'] }], 'accepted'],
-      [[issue(2 ** 30), { action: 'Double' }], 'undecided: TLC cannot evaluate step 2, Double: Overflow'],
+      [
+        [issue(2 ** 30), { action: 'Double' }],
+        isTlc
+          ? 'undecided: TLC cannot evaluate step 2, Double: Overflow'
+          : 'undecided: step 2, Double, has an error at Tickets.tla:10:21: cannot evaluate newest * 2',
+      ],
       [[{ ...issue(1), state: { newest: 2 ** 40 } }], "overflows TLC's integers"],
-      [[{ action: 'Sink' }], 'undecided: TLC cannot evaluate step 1, Sink: java.lang.StackOverflowError'],
+      [
+        [{ action: 'Sink' }],
+        isTlc ? 'undecided: TLC cannot evaluate step 1, Sink: java.lang.StackOverflowError' : 'its recursion is too deep',
+      ],
     ]);
   });
 
@@ -143,7 +172,7 @@ Later == [](m["f"] = 1 => [](m["f"] = 1))
     expect(followerOf(mapping).spec.dropped.map((text) => text.split(' ').at(-1))).toEqual(['All', 'Either', 'Later']);
   });
 
-  test('follows a spec whose Next cannot be copied, or is replaced in part', { tags: 'full' }, async () => {
+  test('follows a spec whose Next cannot be copied, or is replaced in part', costly, async () => {
     const source = String.raw`---- MODULE Own ----
 EXTENDS Naturals
 VARIABLE x
@@ -162,7 +191,7 @@ Next == Some
     await expectAll(mappingOf(source.replace('LOCAL ', ''), 'INIT Init\nNEXT Next\nCONSTANT Some <- More'), [[set(3), 'accepted']]);
   });
 
-  test('says why it cannot evaluate a spec', { tags: 'full' }, () =>
+  test('says why it cannot evaluate a spec', costly, () =>
     expect(
       judged(
         mappingOf(
@@ -171,7 +200,7 @@ Next == Some
         ),
         [[pay('ann', 1)]],
       ),
-    ).rejects.toThrow(/Bank.cfg: TLC encountered a non-enumerable quantifier bound Nat/),
+    ).rejects.toThrow(isTlc ? 'Bank.cfg: TLC encountered a non-enumerable quantifier bound Nat' : 'Bank.tla:18:39: cannot evaluate Nat'),
   );
 
   test('follows the actions of an instance', () => {
@@ -187,11 +216,11 @@ Next == \E k \in 0..2 : (A!Add(k) /\ UNCHANGED b) \/ (B!Add(k) /\ UNCHANGED a)
     return expectAll(mappingOf(source, 'INIT Init\nNEXT Next', { others: [{ module: 'Counter', source: counter }] }), [
       [[{ action: 'A!Add', args: [2], state: { a: 2, b: 0 } }], 'accepted'],
       [[{ action: 'B!Add', args: [2], state: { a: 2 } }], 'because it has a = 2, and the spec a = 0'],
-      [[{ action: 'A!Add', args: [0] }], 'because A!Add is not enabled'],
+      [[{ action: 'A!Add', args: [0] }], isTlc ? 'because A!Add is not enabled' : 'because k > 0 is false (Counter.tla:5)'],
     ]);
   });
 
-  test('leaves a search undecided that reaches its bound of hidden steps or of states', { tags: 'full' }, async () => {
+  test('leaves a search undecided that reaches its bound of hidden steps or of states', costly, async () => {
     const source = String.raw`---- MODULE Clock ----
 EXTENDS Naturals
 VARIABLE time
@@ -203,11 +232,11 @@ Next == Tick \/ \E t \in 0..100 : Read(t)
     const read = (time) => ({ action: 'Read', args: [time] });
     await expectAll(mappingOf(source, 'INIT Init\nNEXT Next', { hidden: ['Tick'] }), [
       [[read(1), read(40)], 'accepted'],
-      [[read(70)], 'undecided: TLC found no execution with up to 64 hidden steps in a row'],
+      [[read(70)], 'up to 64 hidden steps in a row'],
     ]);
     // TLC tries every argument in each state, so with many of them a slow machine reaches the bound of time first.
     const wide = source.replace('Init == time = 0', 'Init == time \\in 1..120000').replace('0..100', '{0}');
-    await expectAll(mappingOf(wide, 'INIT Init\nNEXT Next'), [[[read(0)], 'undecided: TLC has reached its bound of 100000 states']]);
+    await expectAll(mappingOf(wide, 'INIT Init\nNEXT Next'), [[[read(0)], '100000 states']]);
   });
 
   test('agrees with brute force on random steps with hidden actions and partial states', async () => {
@@ -246,4 +275,4 @@ Next == Pour \/ Empty \/ \E k \in 1..2 : Fill(k)
     expect(results.map((text) => (text === 'accepted' ? -1 : Number(/it is step (\d+)/.exec(text)?.[1]) - 1))).toEqual(expected);
     expect(new Set(expected).size).toBeGreaterThan(5);
   });
-});
+}

@@ -1,32 +1,22 @@
-/** Has TLC judge the steps of any number of runs, and turns its outcomes into verdicts. */
+/** Has TLC judge the steps of any number of runs. */
 import type { Mapping } from '../../../src/core/mapping.js';
-import type { FollowedByTlc, Run, Violation } from '../../../src/core/run.js';
-import type { TraceEvent } from '../../../src/core/trace.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { ModelCheckError } from '../model-checkers/model-check-error.js';
 import { libraryOf } from '../model-checkers/tla-library.js';
 import { findTlc } from '../model-checkers/tlc.js';
 import { explainAll } from './explain.js';
-import { awaitsTlc, type Outcome, type SpecSteps, type StepList } from './follow.js';
-import { followAll, linesUpTo, stepAt, stepTextAt } from './follow-all.js';
+import type { Outcome, SpecSteps } from './follow.js';
+import { followAll, linesUpTo } from './follow-all.js';
 import { followerOf } from './followers.js';
 import { joinedSpecs } from './joined-specs.js';
+import { EXPLAINED_PER_RUN_MAX, type SpecJudgement } from './judgement.js';
 import type { Tlc } from './run-module.js';
-
-/** What TLC says about one spec in one run. */
-export interface SpecJudgement extends Pick<SpecSteps, 'module' | 'actions' | 'left' | 'isPath'> {
-  /** The instances that it does not accept, each with its outcome. */
-  readonly objections: readonly (StepList & Exclude<Outcome, { readonly kind: 'accepted' }>)[];
-}
 
 export interface JudgeOptions {
   /** False where only the verdict counts. A reason takes another start of TLC. */
   readonly explains: boolean;
   readonly signal?: AbortSignal | undefined;
 }
-
-/** A run can break many actors in one way. */
-const EXPLAINED_PER_RUN_MAX = 3;
 
 /** Searches run many cases with equal instances. The size is in characters. */
 const KNOWN_MAX = 4_000_000;
@@ -58,6 +48,7 @@ export async function judgeAll(
   const outcomes = new Map(works.map((work) => [work.mapping.module, work.outcomes]));
   return runs.map((specs) =>
     specs.map(({ module, actions, instances, left, isPath }) => ({
+      engine: 'tlc',
       module,
       actions,
       left,
@@ -126,68 +117,4 @@ async function judge(work: Work, tlc: Tlc, explains: boolean): Promise<void> {
     const reason = reasons[nth];
     if (reason !== undefined) outcomes.set(lines, { ...outcome, reason });
   }
-}
-
-/** Finds the event behind a step. */
-export type EventFinder = (module: string, instance: string, step: number) => TraceEvent | undefined;
-
-/** Puts the real keys back into a message. */
-const withKeys = (text: string, { keys }: StepList): string =>
-  keys === undefined ? text : text.replaceAll(/\bkey(\d+)\b/g, (all, at: string) => JSON.stringify(keys[Number(at)] ?? all).slice(1, -1));
-
-/** The rejections of one spec, in the order in which their instances began. */
-export function violationsOf({ module, objections }: SpecJudgement, eventOf?: EventFinder): readonly Violation[] {
-  const statement = `The spec ${module} allows every step of a run.`;
-  return objections
-    .filter((objection) => objection.kind === 'rejected')
-    .slice(0, EXPLAINED_PER_RUN_MAX)
-    .map((objection) => {
-      const { instance, lines, at, reason } = objection;
-      const event = eventOf?.(module, instance, Math.max(at, 0));
-      const step = at < 0 ? 'the first state' : stepTextAt(lines, at);
-      const where = at < 0 ? '' : `; it is step ${at + 1} of ${instance}`;
-      const seen = withKeys(`TLC rejects ${step}${reason?.why === undefined ? '' : `, because ${reason.why}`}`, objection) + where;
-      const sentence = reason?.sentence && withKeys(reason.sentence, objection);
-      return {
-        invariant: module,
-        statement,
-        expected: `a step that TLC accepts${reason?.state === undefined ? '' : ` in the state ${withKeys(reason.state, objection)}`}`,
-        // A reworded comment must not change the id of a failure.
-        ...(sentence ? { sentence, seen: `${sentence}: ${seen}`, seenInIds: seen } : { seen }),
-        finding: at < 0 ? 'Init' : (stepAt(lines, at)[0]?.action ?? 'state'),
-        atMicros: event?.at ?? 0,
-        nodes: event === undefined || event.node === '' ? [] : [event.node],
-        event: event?.index ?? 0,
-        spec: `${module}!${reason?.violated ?? 'Next'}`,
-      };
-    });
-}
-
-export function followedOf(judgement: SpecJudgement): FollowedByTlc {
-  const { actions, objections, left = {}, isPath } = judgement;
-  const counts = { actions, ...(Object.keys(left).length > 0 && { left }), ...(isPath && { isPath }) };
-  const [violation] = violationsOf(judgement);
-  if (violation !== undefined) return { result: 'rejected', ...counts, reason: violation.seen };
-  const [open] = objections.filter((objection) => objection.kind === 'undecided');
-  if (open === undefined) return { result: 'accepted', ...counts };
-  return { result: 'undecided', ...counts, reason: `${withKeys(open.why, open)} (${open.instance})` };
-}
-
-type Judged = Pick<Run, 'verdict' | 'violations' | 'reason'>;
-
-/**
- * What becomes of a run with this verdict. Undefined if it stays. As with a state graph, a forbidden step counts before the hang or the error
- * that follows it, and after a violated invariant.
- */
-export function verdictAfter(verdict: Run['verdict'], judgements: readonly SpecJudgement[], eventOf?: EventFinder): Judged | undefined {
-  if (!awaitsTlc(verdict)) return undefined;
-  const violations = judgements.flatMap((judgement) => violationsOf(judgement, eventOf));
-  if (violations.length > 0) return { verdict: 'spec-divergence', violations };
-  const open = judgements.find(({ objections }) => objections.length > 0);
-  if (open === undefined || verdict !== 'pass') return undefined;
-  return {
-    verdict: 'unknown',
-    violations: [],
-    reason: `it is undecided whether ${open.module} allows the run: ${followedOf(open).reason}`,
-  };
 }

@@ -14,7 +14,7 @@ const stringOf = (text: string): string =>
 /** A scalar as TLC prints it, without quotes. */
 export const scalarText = (scalar: unknown): string => (typeof scalar === 'boolean' ? String(scalar).toUpperCase() : String(scalar));
 
-const isInteger = (text: string): boolean => /^(?:0|-?[1-9]\d*)$/.test(text) && Math.abs(Number(text)) <= INTEGER_MAX;
+export const isInteger = (text: string): boolean => /^(?:0|-?[1-9]\d*)$/.test(text) && Math.abs(Number(text)) <= INTEGER_MAX;
 
 export const hasLargeInteger = (value: unknown): boolean =>
   isObject(value) ? Object.values(value).some(hasLargeInteger) : Number.isInteger(value) && !isInteger(String(value));

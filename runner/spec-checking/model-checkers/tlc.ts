@@ -115,7 +115,10 @@ async function withArguments(result: CheckResult, model: Model, options: CheckOp
   const back = loop?.action ? trace.slice(loop.to, loop.to + 1) : [];
   const path = [...trace, ...back].map(({ state }) => state);
   try {
-    const actions = await actionsAlong(model, path, { ...options, bounds: { ...bounds, seconds: Math.min(bounds.seconds, NAMING_SECONDS_MAX) } });
+    const actions = await actionsAlong(model, path, {
+      ...options,
+      bounds: { ...bounds, seconds: Math.min(bounds.seconds, NAMING_SECONDS_MAX) },
+    });
     return {
       ...result,
       trace: trace.map(({ state, action }, at) => ({ state, action: actions[at] ?? action })),

@@ -10,12 +10,12 @@ import type { CheckTraceOptions } from './check-trace.js';
 import type { TraceRow } from './trace.js';
 
 export interface JudgedTrace {
-  /** One for each spec that TLC has followed. */
+  /** One for each spec and each engine that has followed it. */
   readonly rows: readonly TraceRow[];
   readonly violations: readonly Violation[];
   /** The number of instances that are rejected in those specs. */
   readonly rejected: number;
-  /** Why TLC has no verdict on an instance. */
+  /** Why there is no verdict on an instance. */
   readonly undecided: string | undefined;
   readonly caveats: readonly Caveat[];
 }
@@ -35,19 +35,24 @@ export async function judgeTrace(
     { verdict: 'pass', violations: [], spec: conformance.report() },
     { explains: true, signal: options.signal },
   );
-  const followed = specs.steps().filter(({ instances }) => instances.length > 0);
+  const followed = [
+    ...specs
+      .evaluatedSteps()
+      .map((steps) => ({ ...steps, engine: 'embedded' as const, result: run.spec[steps.module]?.evaluated?.result })),
+    ...specs.steps().map((steps) => ({ ...steps, engine: 'tlc' as const, result: run.spec[steps.module]?.tlc?.result })),
+  ].filter(({ instances }) => instances.length > 0);
   const seconds = (performance.now() - begunMs) / 1_000 / followed.length;
   const rows: TraceRow[] = [];
-  for (const { module, instances, names } of followed) {
+  for (const { module, instances, names, engine, result } of followed) {
     const mapping = mappings.find((one) => one.module === module);
     const lines = instances.map((instance) => instance.lines);
     const model = mapping && moduleOf(followerOf(mapping), lines, names);
     if (model !== undefined) await options.onModule?.(model);
-    const verdict = VERDICTS[run.spec[module]?.tlc?.result ?? 'undecided'];
+    const verdict = VERDICTS[result ?? 'undecided'];
     const observations = lines.join('\n').split('\n').length;
     const row: TraceRow = {
       module: model?.module ?? module,
-      engine: 'tlc',
+      engine,
       instances: lines.length,
       observations,
       verdict,
@@ -62,7 +67,10 @@ export async function judgeTrace(
   return {
     rows,
     violations: [...mistakes, ...run.violations],
-    rejected: reports.reduce((sum, { tlc, divergences }) => sum + (tlc?.result === 'rejected' ? divergences : 0), 0),
+    rejected: reports.reduce(
+      (sum, { tlc, evaluated, divergences }) => sum + ([tlc?.result, evaluated?.result].includes('rejected') ? divergences : 0),
+      0,
+    ),
     undecided: run.reason,
     caveats: [
       ...(run.caveats ?? []),

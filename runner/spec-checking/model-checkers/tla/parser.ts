@@ -2,7 +2,17 @@
 import { ModelCheckError } from '../model-check-error.js';
 import { INFIX, NEGATIVE, type Operator, POSTFIX, PREFIX, sameName } from './operators.js';
 import { afterFacts, afterProof } from './proofs.js';
-import { type Bound, type Declaration, type Definition, type Expression, type Instance, type Module, partOf, positionOf, type Unit } from './syntax.js';
+import {
+  type Bound,
+  type Declaration,
+  type Definition,
+  type Expression,
+  type Instance,
+  type Module,
+  partOf,
+  positionOf,
+  type Unit,
+} from './syntax.js';
 import { MODULE_END, TlaSyntaxError, type Token, tokensOf } from './tokens.js';
 
 const ASSUMPTIONS = ['ASSUME', 'ASSUMPTION'];

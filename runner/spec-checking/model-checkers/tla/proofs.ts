@@ -2,7 +2,8 @@
 import { INFIX } from './operators.js';
 import { PROOF_STEP, type Token } from './tokens.js';
 
-const UNIT = /^(?:-{4,}|={4,}|CONSTANTS?|VARIABLES?|ASSUME|ASSUMPTION|AXIOM|THEOREM|LEMMA|PROPOSITION|COROLLARY|RECURSIVE|LOCAL|INSTANCE|USE|HIDE)$/;
+const UNIT =
+  /^(?:-{4,}|={4,}|CONSTANTS?|VARIABLES?|ASSUME|ASSUMPTION|AXIOM|THEOREM|LEMMA|PROPOSITION|COROLLARY|RECURSIVE|LOCAL|INSTANCE|USE|HIDE)$/;
 
 /** The position behind the proof that begins at `from`, which is `from` itself if none does. */
 export function afterProof(tokens: readonly Token[], from: number): number {
