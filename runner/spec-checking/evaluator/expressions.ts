@@ -33,6 +33,8 @@ export type Choices = (bindings: Bindings, visit: Code<boolean>) => boolean;
 /** A closed expression of these kinds is worth keeping for a whole state. */
 const COSTLY: ReadonlySet<Term['kind']> = new Set(['forall', 'exists', 'choose', 'filter', 'image', 'function', 'let']);
 
+const NO_VALUE = 'the variable has no value yet; assign it in an earlier conjunct';
+
 /** Binds one name, or the names of a tuple. */
 export function bind(value: Value, width: number, outer: Bindings): Bindings {
   if (width === 0) return new Bindings(value, outer);
@@ -238,7 +240,15 @@ export class Expressions {
         const { index } = term;
         return () => {
           machine.reads |= READS.state;
-          return machine.current[index] ?? this.#fail(term, 'the variable has no value yet; assign it in an earlier conjunct');
+          return machine.current[index] ?? this.#fail(term, NO_VALUE);
+        };
+      }
+      case 'substituted': {
+        const code = value(0);
+        return (bindings) => {
+          const index = machine.current.length > machine.variables.length ? machine.ownIndexOf(term.index) : -1;
+          machine.reads |= READS.state;
+          return index < 0 ? code(bindings) : (machine.current[index] ?? this.#fail(term, NO_VALUE));
         };
       }
       case 'bound':
@@ -289,7 +299,7 @@ export class Expressions {
       }
       case 'enabled': {
         const action = this.#actionOf(partOf(term, 0));
-        return (bindings) => machine.isEnabled(action, bindings);
+        return (bindings) => machine.isEnabled(action, bindings, term.substituted);
       }
       case 'exists': {
         const [choices, holds] = [this.choices(term), condition(-1)];

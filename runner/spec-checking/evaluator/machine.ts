@@ -73,6 +73,8 @@ export class Machine {
   target: PartialState = [];
   /** The number of its variables that have no value yet. */
   unassigned = 0;
+  /** The variables of an instance that the innermost `ENABLED` assigns. In the target, they follow those of the spec. */
+  substituted: readonly number[] = [];
   /** What has been read since the innermost thunk began. */
   reads = 0;
   /** The operation that ran last, and so the place of an error. */
@@ -116,10 +118,11 @@ export class Machine {
   begin(state?: State): void {
     this.target = this.#blank();
     this.unassigned = this.variables.length;
+    // What is known about a state is kept for all of its actions.
+    if (state !== this.current) this.#stateStamp = ++this.#clock;
     this.current = state ?? this.target;
     this.next = state && this.target;
     this.#shown = this.current;
-    this.#stateStamp = ++this.#clock;
     this.#stepStamp = ++this.#clock;
   }
 
@@ -198,18 +201,26 @@ export class Machine {
   }
 
   /** Whether the action has a step from the current state. */
-  isEnabled(action: Solver, bindings: Bindings): boolean {
-    const { target, unassigned, reads } = this;
-    this.target = this.#blank();
+  isEnabled(action: Solver, bindings: Bindings, own: readonly number[]): boolean {
+    const { target, unassigned, reads, substituted } = this;
+    // Its length tells it from a whole state.
+    this.target = [...this.#blank(), undefined];
+    this.substituted = own;
     // It never reaches 0, since TLC goes on branching here after the last assignment.
-    this.unassigned = this.variables.length + 1;
+    this.unassigned = this.variables.length + own.length + 1;
     try {
       return this.#within(this.current, this.target, this.#stateStamp, ++this.#clock, (inner) => action(inner, () => true), bindings);
     } finally {
       this.target = target;
+      this.substituted = substituted;
       this.unassigned = unassigned;
       this.reads = reads | READS.state;
     }
+  }
+
+  /** The index of an instance's variable in the target, or -1 if the expression that replaces it counts. */
+  ownIndexOf(substituted: number): number {
+    return this.substituted.includes(substituted) ? this.variables.length + substituted : -1;
   }
 
   /** For a lazy value: whenever the result is called, it sees the states as they are now. */

@@ -32,6 +32,8 @@ export type Names = ReadonlyMap<string, Meaning>;
 interface Family {
   readonly depth: number;
   readonly exports: Map<string, Names>;
+  /** The numbers of an instance's variables. */
+  readonly substituted: readonly number[];
   declare(declaration: Declaration): Meaning;
 }
 
@@ -40,6 +42,7 @@ interface Scope {
   readonly module: Module;
   readonly names: Map<string, Meaning>;
   readonly outer: Scope | undefined;
+  readonly family: Family;
   depth: number;
 }
 
@@ -48,7 +51,6 @@ const CONNECTIVES: ReadonlyMap<string, Connective> = new Map([
   ['\\/', 'or'],
   ['=>', 'implies'],
   ['UNCHANGED', 'unchanged'],
-  ['ENABLED', 'enabled'],
   ['[]', 'always'],
   ['<>', 'eventually'],
   ['~>', 'leadsTo'],
@@ -57,7 +59,7 @@ const CONNECTIVES: ReadonlyMap<string, Connective> = new Map([
 const RADIXES: Readonly<Record<string, number>> = { b: 2, o: 8, h: 16 };
 
 const zeros = (length: number): readonly number[] => Array.from({ length }, () => 0);
-const within = (outer: Scope): Scope => ({ module: outer.module, names: new Map(), outer, depth: outer.depth });
+const within = (outer: Scope): Scope => ({ ...outer, names: new Map(), outer });
 const lookUp = (name: string, scope: Scope | undefined): Meaning | undefined =>
   scope && (scope.names.get(name) ?? lookUp(name, scope.outer));
 const placeOf = ({ from, to }: Expression | Token, { module }: Scope): Place => ({ module, from, to });
@@ -97,12 +99,13 @@ export class Resolver {
   /** The modules that are being resolved. */
   readonly #path: string[] = [];
   #allowsShadowing = false;
+  #substitutedCount = 0;
 
   /** Throws ModelCheckError. */
   constructor(root: Module, modules: ReadonlyMap<string, Module>, atoms: Atoms) {
     this.#modules = modules;
     this.#atoms = atoms;
-    this.#own = { depth: 0, exports: new Map(), declare: (declaration) => this.#declared(declaration) };
+    this.#own = { depth: 0, exports: new Map(), substituted: [], declare: (declaration) => this.#declared(declaration) };
     this.#module(root, this.#own);
   }
 
@@ -119,9 +122,9 @@ export class Resolver {
 
   /** Resolves definitions that quote the module `base`. They may bind a name that it defines later. */
   additions(module: Module, base: string): Names {
-    const scope: Scope = { module, names: new Map(), outer: this.#scopes.get(base), depth: 0 };
+    const scope: Scope = { module, names: new Map(), outer: this.#scopes.get(base), family: this.#own, depth: 0 };
     this.#allowsShadowing = true;
-    for (const unit of module.units) this.#unit(unit, scope, this.#own, new Map());
+    for (const unit of module.units) this.#unit(unit, scope, new Map());
     return scope.names;
   }
 
@@ -173,24 +176,24 @@ export class Resolver {
   }
 
   #module(module: Module, family: Family): Names {
-    const scope: Scope = { module, names: new Map(this.#language), outer: undefined, depth: family.depth };
+    const scope: Scope = { module, names: new Map(this.#language), outer: undefined, family, depth: family.depth };
     const exported = new Map<string, Meaning>();
     if (!this.#scopes.has(module.name)) this.#scopes.set(module.name, scope);
     this.#path.push(module.name);
-    for (const unit of module.units) this.#unit(unit, scope, family, exported);
+    for (const unit of module.units) this.#unit(unit, scope, exported);
     this.#checkRecursive(module.units, scope);
     this.#path.pop();
     family.exports.set(module.name, exported);
     return exported;
   }
 
-  #unit(unit: Unit, scope: Scope, family: Family, exported: Map<string, Meaning>): void {
+  #unit(unit: Unit, scope: Scope, exported: Map<string, Meaning>): void {
     if (!('name' in unit)) {
       const term = this.#expression(unit.body, scope);
-      if (unit.kind === 'assumption' && family === this.#own) this.assumptions.push(term);
+      if (unit.kind === 'assumption' && scope.family === this.#own) this.assumptions.push(term);
       return;
     }
-    for (const [name, meaning] of this.#introduced(unit, scope, family)) {
+    for (const [name, meaning] of this.#introduced(unit, scope)) {
       // TLC only warns of a name that two modules define, and keeps the first.
       const kept = scope.names.get(name) ?? meaning;
       scope.names.set(name, kept);
@@ -200,14 +203,14 @@ export class Resolver {
     }
   }
 
-  #introduced(unit: Declaration | Written | Instance, scope: Scope, family: Family): Iterable<readonly [string, Meaning]> {
+  #introduced(unit: Declaration | Written | Instance, scope: Scope): Iterable<readonly [string, Meaning]> {
     if (unit.kind === 'instance') return this.#instance(unit, scope);
     const name = sameName(unit.name.text);
     if ('body' in unit) return [[name, this.#definition(unit, scope)]];
-    if (unit.kind === 'module') return this.#import(unit.name, scope, family);
+    if (unit.kind === 'module') return this.#import(unit.name, scope, scope.family);
     if (unit.kind === 'variable' && scope.names.get(name)?.kind === 'variable') return [];
     this.#checkNew(unit.name, scope);
-    if (unit.kind !== 'recursive') return [[name, family.declare(unit)]];
+    if (unit.kind !== 'recursive') return [[name, scope.family.declare(unit)]];
     return [[name, { kind: 'definition', definition: { name, arities: zeros(unit.arity), depth: scope.depth, meaning: undefined } }]];
   }
 
@@ -261,7 +264,14 @@ export class Resolver {
     const scope = this.#withParameters(instance.parameters, outer);
     const unused = new Map(instance.substitutions.map((pair) => [sameName(pair[0].text), pair]));
     const parameters = new Set<Meaning>();
-    const declare = ({ name: declared, arity }: Declaration): Meaning => {
+    const substituted: number[] = [];
+    const bodyFor = (kind: Declaration['kind'], expression: Expression): Term => {
+      const term = this.#expression(expression, scope);
+      if (kind !== 'variable') return term;
+      substituted.push(this.#substitutedCount);
+      return this.#term({ kind: 'substituted', index: this.#substitutedCount++ }, [term], term.place, scope.depth);
+    };
+    const declare = ({ kind, name: declared, arity }: Declaration): Meaning => {
       const name = sameName(declared.text);
       const { module: token } = instance;
       const [, given] = unused.get(name) ?? [];
@@ -272,12 +282,12 @@ export class Resolver {
       const definition =
         arity > 0
           ? this.#operator(expression, arity, scope)
-          : { name, arities: [], depth: scope.depth, meaning: this.#expression(expression, scope) };
+          : { name, arities: [], depth: scope.depth, meaning: bodyFor(kind, expression) };
       const meaning: Meaning = { kind: 'definition', definition };
       parameters.add(meaning);
       return meaning;
     };
-    const all = this.#import(instance.module, scope, { depth: scope.depth, exports: new Map(), declare });
+    const all = this.#import(instance.module, scope, { depth: scope.depth, exports: new Map(), substituted, declare });
     for (const [name] of unused.values()) throw wrong(`${instance.module.text} has no constant or variable ${name.text}`, name, scope);
     const names = new Map([...all].filter(([, meaning]) => !parameters.has(meaning)));
     if (instance.name === undefined) return parameters.size === 0 ? names : this.#aliases(names, placeOf(instance.module, scope));
@@ -347,7 +357,7 @@ export class Resolver {
       case 'step':
         return term({ kind: token.text === '[' ? 'box' : 'angle' });
       case 'fairness':
-        return term({ kind: token.text.startsWith('W') ? 'weak' : 'strong' });
+        return term({ kind: token.text.startsWith('W') ? 'weak' : 'strong', substituted: scope.family.substituted });
       case 'record':
       case 'records': {
         const labels = parts.filter((_, at) => at % 2 === 0).map((label) => label.token);
@@ -393,7 +403,7 @@ export class Resolver {
     const definitions: Definition[] = [];
     for (const unit of units) {
       if (!('parameters' in unit && 'body' in unit)) {
-        this.#unit(unit, scope, this.#own, new Map());
+        this.#unit(unit, scope, new Map());
         continue;
       }
       const meaning = this.#definition(unit, scope, unit.parameters.length === 0);
@@ -471,6 +481,7 @@ export class Resolver {
     const operands = (): readonly Term[] => [...parts.map((part) => this.#expression(part, scope)), ...passed];
     const connective = CONNECTIVES.get(sameName(token.text));
     if (connective !== undefined) return term({ kind: connective }, operands());
+    if (token.text === 'ENABLED') return term({ kind: 'enabled', substituted: scope.family.substituted }, operands());
     if (token.text === '-+->') return term({ kind: 'invalid', what: 'no model checker evaluates -+->', level: LEVEL.temporal }, operands());
     const named = this.#named(expression, scope);
     if (named === undefined) return term({ kind: 'refused', what: 'names of subexpressions', level: LEVEL.constant }, []);

@@ -5,6 +5,7 @@ import type { CheckResult, TraceStep } from '../model-checkers/model-checker.js'
 import { StateGraph, type StoredGraph } from '../model-checkers/state-graph.js';
 import { stateText } from '../model-checkers/tla-value.js';
 import { actionsOf, type Disjunct, stepFrom } from './actions.js';
+import { Liveness } from './liveness.js';
 import { type Code, NO_BINDINGS, type State } from './machine.js';
 import { plainOf, plainStateOf } from './plain-values.js';
 import { type Behaviour, Program } from './program.js';
@@ -18,8 +19,11 @@ export type Found = Omit<CheckResult, 'seconds'>;
 /** `path` ends in the state that is wrong. */
 type Failure = Pick<Found, 'verdict' | 'invariant'> & { readonly path: readonly State[] };
 
-/** Gets each step between two states of the model, with the index of its disjunct. */
-type StepListener = (source: number, disjunct: number, target: number) => void;
+/** Is told of each state whose steps follow, and of each step within the model, with the index of its disjunct. */
+interface StepListener {
+  leave(source: number, state: State): void;
+  reach(target: number, disjunct: number): void;
+}
 
 class Search {
   readonly space: StateSpace;
@@ -45,7 +49,7 @@ class Search {
   }
 
   /** Undefined if all requirements of states and steps hold. */
-  run(disjuncts: readonly Disjunct[], onStep?: StepListener): Failure | undefined {
+  run(disjuncts: readonly Disjunct[], listener?: StepListener): Failure | undefined {
     const program = this.#program;
     const { space } = this;
     const solvers = disjuncts.map(({ term }) => program.steps.of(term));
@@ -60,12 +64,13 @@ class Search {
     }
     for (let source = 0; source < space.size; source++) {
       const state = space.state(source);
+      listener?.leave(source, state);
       let isStuck = program.config.checkDeadlock;
       let nth = 0;
       const visit = (next: State): boolean => {
         isStuck = false;
         const target = this.#reaches(source, next);
-        if (target >= 0) onStep?.(source, nth, target);
+        if (target >= 0) listener?.reach(target, nth);
         return this.#failure !== undefined;
       };
       for (; nth < disjuncts.length; nth++) {
@@ -139,16 +144,27 @@ export function checkModel(model: Model, options: SearchOptions & { readonly tra
     return { verdict: 'holds', distinctStates: 0, depth: 0, trace: [] };
   const behaviour = program.behaviour();
   const requirements = requirementsOf(program);
-  const [temporal] = requirements.temporal;
-  if (temporal !== undefined)
-    throw new ModelCheckError(
-      'unsupported',
-      `${model.configName}: the embedded model checker lacks temporal properties such as ${temporal.name}`,
-    );
+  const liveness = requirements.temporal.length === 0 ? undefined : new Liveness(program, behaviour, requirements.temporal);
   const search = new Search(program, behaviour, requirements, options);
   const { space } = search;
   return program.evaluating(() => {
-    const failure = search.run(disjunctsOf(behaviour.next));
+    const failure = search.run(disjunctsOf(behaviour.next), liveness);
+    const endless = failure === undefined ? liveness?.violation(space, search.initialCount) : undefined;
+    if (endless !== undefined) {
+      const { property, path, loopTo } = endless;
+      const steps = options.traceless
+        ? []
+        : traceOf(program, behaviour, loopTo === path.length - 1 ? path : [...path, itemAt(path, loopTo)]);
+      const loop = { to: loopTo, action: steps[path.length]?.action ?? null };
+      return {
+        verdict: 'liveness',
+        invariant: property,
+        distinctStates: space.size,
+        depth: path.length,
+        trace: steps.slice(0, path.length),
+        loop,
+      };
+    }
     if (failure === undefined)
       return { verdict: 'holds', distinctStates: space.size, depth: space.pathTo(space.size - 1).length, trace: [] };
     const { path, ...verdict } = failure;
@@ -175,7 +191,14 @@ export function exploreModel(model: Model, options: SearchOptions): StoredGraph 
   const actions = actionsOf(program, behaviour);
   const search = new Search(program, behaviour, requirementsOf(program), options);
   const steps: (readonly [number, number, number])[] = [];
-  const failure = program.evaluating(() => search.run(actions, (source, action, target) => steps.push([source, action, target])));
+  let source = 0;
+  const listener: StepListener = {
+    leave(id) {
+      source = id;
+    },
+    reach: (target, action) => void steps.push([source, action, target]),
+  };
+  const failure = program.evaluating(() => search.run(actions, listener));
   if (failure !== undefined)
     throw new ModelCheckError(
       'violated',

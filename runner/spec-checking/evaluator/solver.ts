@@ -29,22 +29,6 @@ const after = (rest: Solver, bindings: Bindings, then: Then): Then => (rest === 
 
 export const conjunctsOf = (term: Term): readonly Term[] => (term.kind === 'and' ? term.parts.flatMap(conjunctsOf) : [term]);
 
-/** The index of the variable that a term stands for, perhaps through definitions and arguments, or -1. */
-function variableOf(term: Term, bindings: Bindings | undefined, isPrimed: boolean): number | undefined {
-  if (term.kind === 'variable') return isPrimed ? -1 : term.index;
-  if (term.kind === 'prime') return isPrimed ? variableOf(partOf(term, 0), bindings, false) : -1;
-  if (term.parts.length > 0) return -1;
-  if (term.kind === 'call') {
-    const body = bodyOf(term.definition);
-    return body === undefined ? -1 : variableOf(body, bindings?.up(term.up), isPrimed);
-  }
-  if (term.kind !== 'bound' || term.isValue) return -1;
-  // Only the bindings know what an argument is.
-  if (bindings === undefined) return undefined;
-  const { slot } = bindings.up(term.up);
-  return slot instanceof Thunk ? variableOf(slot.term, slot.bindings, isPrimed) : -1;
-}
-
 export class Solvers {
   readonly #machine: Machine;
   readonly #expressions: Expressions;
@@ -128,7 +112,7 @@ export class Solvers {
   unchanged(term: Term, rest: Solver): Solver {
     const machine = this.#machine;
     if (term.kind === 'tuple') return term.parts.reduceRight((later, part) => this.unchanged(part, later), rest);
-    const index = variableOf(term, undefined, false) ?? -1;
+    const index = this.#variableOf(term, undefined, false) ?? -1;
     const body = term.kind === 'call' && term.parts.length === 0 ? bodyOf(term.definition) : undefined;
     if (index < 0 && term.kind === 'call' && body !== undefined) {
       const [enter, solver] = [this.#expressions.entry(term), this.#kept(body)];
@@ -137,10 +121,16 @@ export class Solvers {
     const test = this.#test(this.#expressions.unchanged(term), rest);
     if (term.kind === 'bound' && term.parts.length === 0)
       return this.#throughArgument(term, rest, test, (argument) => this.#kept(argument));
-    if (index < 0) return test;
+    if (index < 0 && term.kind !== 'substituted') return test;
     const value = this.#expressions.value(term);
-    return (bindings, then) =>
-      machine.target[index] === undefined ? machine.assign(index, value(bindings), rest, bindings, then) : test(bindings, then);
+    const keep = (at: number, bindings: Bindings, then: Then): boolean =>
+      machine.target[at] === undefined ? machine.assign(at, value(bindings), rest, bindings, then) : test(bindings, then);
+    if (term.kind !== 'substituted') return (bindings, then) => keep(index, bindings, then);
+    const replaced = this.unchanged(partOf(term, 0), rest);
+    return (bindings, then) => {
+      const own = machine.ownIndexOf(term.index);
+      return own < 0 ? replaced(bindings, then) : keep(own, bindings, then);
+    };
   }
 
   /** `<<action>>_subscript`. */
@@ -150,6 +140,23 @@ export class Solvers {
       action,
       this.#test((bindings) => !isUnchanged(bindings), rest),
     );
+  }
+
+  /** The index of the variable that a term stands for, perhaps through definitions and arguments, or -1. Undefined if that needs the bindings. */
+  #variableOf(term: Term, bindings: Bindings | undefined, isPrimed: boolean): number | undefined {
+    if (term.kind === 'variable') return isPrimed ? -1 : term.index;
+    if (term.kind === 'prime') return isPrimed ? this.#variableOf(partOf(term, 0), bindings, false) : -1;
+    if (term.kind === 'call' && term.parts.length === 0) {
+      const body = bodyOf(term.definition);
+      return body === undefined ? -1 : this.#variableOf(body, bindings?.up(term.up), isPrimed);
+    }
+    if (term.kind === 'substituted' && !isPrimed) {
+      const own = this.#machine.ownIndexOf(term.index);
+      return bindings && (own < 0 ? this.#variableOf(partOf(term, 0), bindings, false) : own);
+    }
+    if (term.kind !== 'bound' || term.isValue || term.parts.length > 0) return -1;
+    const slot = bindings?.up(term.up).slot;
+    return slot instanceof Thunk ? this.#variableOf(slot.term, slot.bindings, isPrimed) : bindings && -1;
   }
 
   #kept(term: Term): Solver {
@@ -179,7 +186,7 @@ export class Solvers {
       case 'bound':
         return term.parts.length === 0 ? this.#throughArgument(term, rest, test(), this.of) : this.#throughOperator(term, rest);
       case 'call':
-        return (term.name === '=' || term.name === '\\in') && variableOf(partOf(term, 0), undefined, this.#isPrimed) !== -1
+        return (term.name === '=' || term.name === '\\in') && this.#variableOf(partOf(term, 0), undefined, this.#isPrimed) !== -1
           ? this.#assignment(term, rest, test())
           : test();
       case 'unchanged':
@@ -245,11 +252,11 @@ export class Solvers {
   #assignment(term: TermOf<'call'>, rest: Solver, test: Solver): Solver {
     const machine = this.#machine;
     const [left, right] = [partOf(term, 0), partOf(term, 1)];
-    const known = variableOf(left, undefined, this.#isPrimed);
+    const known = this.#variableOf(left, undefined, this.#isPrimed);
     const [value, set] = [this.#expressions.value(right), this.#expressions.set(right)];
     const isEquation = term.name === '=';
     return (bindings, then) => {
-      const index = known ?? variableOf(left, bindings, this.#isPrimed) ?? -1;
+      const index = known ?? this.#variableOf(left, bindings, this.#isPrimed) ?? -1;
       if (index < 0 || machine.target[index] !== undefined) return test(bindings, then);
       if (isEquation) return machine.assign(index, value(bindings), rest, bindings, then);
       for (const item of set(bindings).items) if (machine.assign(index, item, rest, bindings, then)) return true;

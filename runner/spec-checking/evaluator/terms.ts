@@ -1,7 +1,7 @@
 /**
  * Contract of this directory: it evaluates a TLA+ spec as TLC does, or refuses it by name. `resolver.ts` turns the syntax of the modules into
  * the terms below, in which every name is resolved. `program.ts` applies the configuration. `expressions.ts` compiles a term to a function that
- * gives its value, and `solver.ts` to one that enumerates the states in which it holds. `search.ts` explores those.
+ * gives its value, and `solver.ts` to one that enumerates the states in which it holds. `search.ts` explores those, and `liveness.ts` checks the temporal properties.
  */
 import type { ModelCheckErrorCode } from '../model-checkers/model-check-error.js';
 import { ModelCheckError } from '../model-checkers/model-check-error.js';
@@ -46,8 +46,7 @@ export function originalOf(definition: Definition, seen: readonly Definition[] =
 }
 
 /** These are not evaluated like operators: some operands are skipped, or read in another state. */
-export type Connective = 'and' | 'or' | 'implies' | 'if' | 'prime' | 'unchanged' | 'enabled' | Temporal;
-type Temporal = 'always' | 'eventually' | 'leadsTo';
+export type Connective = 'and' | 'or' | 'implies' | 'if' | 'prime' | 'unchanged' | 'always' | 'eventually' | 'leadsTo';
 
 /** What a term is. `up` counts the bindings that lie between the term and the one that it means. */
 export type Shape =
@@ -77,8 +76,12 @@ export type Shape =
   /** A function, and its updates. An update has its path and then the value, in which `@` is bound. */
   | { readonly kind: 'except' | 'update' }
   | { readonly kind: 'set' | 'tuple' | 'product' | 'functions' | 'apply' | Connective }
-  /** `[A]_v`, `<<A>>_v`, `WF_v(A)` and `SF_v(A)`: the action and the subscript. */
-  | { readonly kind: 'box' | 'angle' | 'weak' | 'strong' }
+  /** `[A]_v` and `<<A>>_v`: the action and the subscript. */
+  | { readonly kind: 'box' | 'angle' }
+  /** A variable of an instance, and the expression that replaces it. All such variables are numbered by `index`. */
+  | { readonly kind: 'substituted'; readonly index: number }
+  /** `ENABLED A`, `WF_v(A)` and `SF_v(A)`. In an instance, they ask for next values of its own variables, whatever replaces those. */
+  | { readonly kind: 'enabled' | 'weak' | 'strong'; readonly substituted: readonly number[] }
   /** What is valid TLA+ and has no value: `refused` by this evaluator, or `invalid` for TLC too. */
   | { readonly kind: 'refused' | 'invalid'; readonly what: string; readonly level: number };
 
@@ -110,6 +113,7 @@ export function reachedFrom(terms: Iterable<Term>): ReadonlySet<Term> {
 
 const OWN_LEVELS: Partial<Record<Term['kind'], number>> = {
   variable: LEVEL.state,
+  substituted: LEVEL.state,
   prime: LEVEL.action,
   unchanged: LEVEL.action,
   box: LEVEL.action,

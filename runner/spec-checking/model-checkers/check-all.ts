@@ -146,13 +146,18 @@ function unexpected(about: { readonly expected: string; readonly expectedInvaria
   return `${expected}, but ${seen}`;
 }
 
+/** By the verdict. A path to a cycle need not be a shortest one. */
+const COMPARED: Partial<Record<CheckRow['verdict'], readonly ('verdict' | 'invariant' | 'distinctStates' | 'depth')[]>> = {
+  holds: ['verdict', 'distinctStates', 'depth'],
+  liveness: ['verdict'],
+};
+
 /** Marks the rows of one configuration as not `ok` when two engines give different results. */
 export function compared(rows: readonly CheckRow[]): readonly CheckRow[] {
   const [first, second] = rows;
   if (first === undefined || second === undefined || rows.some(({ verdict }) => verdict === 'skipped')) return rows;
   if (first.error === 'unsupported') return rows;
-  const compare: ('verdict' | 'invariant' | 'distinctStates' | 'depth')[] =
-    first.verdict === 'holds' ? ['verdict', 'distinctStates', 'depth'] : ['verdict', 'invariant', 'depth'];
+  const compare = COMPARED[first.verdict] ?? ['verdict', 'invariant', 'depth'];
   // TLC names a part of a property by its position.
   const isPosition = rows.some(({ invariant }) => invariant?.startsWith('line ') === true);
   const differing = compare.filter((key) => first[key] !== second[key] && !(key === 'invariant' && isPosition));

@@ -72,13 +72,13 @@ describe('no verdict:', () => {
     ['a module that is not TLA+', "Init == x = 0\nNext ==\n    \\/ x' = (1 +", '', 'parse', /^M\.tla:\d+:\d+: /],
     ['an unknown invariant', COUNTER, 'INVARIANT Nope\n', 'config', /M\.cfg: .*Nope/],
     ['a constant without a value', `CONSTANT N\n${COUNTER}`, '', 'config', /M\.cfg: .*N/],
-    ['an expression without a value', "Init == x = 0\nNext == x' = 1 % x", '', 'evaluation', /^M\.tla with M\.cfg: /],
+    ['an expression without a value', "Init == x = 0\nNext == x' = 1 % x", '', 'evaluation', /^M\.tla:5:14: cannot evaluate 1 % x: /],
     [
-      'a temporal property',
+      'a temporal property with a view',
       `${COUNTER}\nLive == <>(x = 5)`,
-      'PROPERTY Live\n',
+      'PROPERTY Live\nVIEW Small\n',
       'unsupported',
-      /M\.cfg has temporal properties \(Live\), which only TLC can check/,
+      /lacks temporal properties with SYMMETRY or VIEW/,
     ],
   ];
   test.each(refused)('%s', async (_, body, config, code, message) => {

@@ -42,7 +42,7 @@ export interface TraceStep {
 export interface CheckResult {
   /** `liveness`: a temporal property does not hold. */
   readonly verdict: 'holds' | 'violated' | 'deadlock' | 'liveness';
-  /** Set when the verdict is `violated`: an invariant, or a property that a first state or a step violates. */
+  /** Set when the verdict is `violated`: an invariant, or a property that a first state or a step violates. For `liveness`, only the embedded engine knows it. */
   readonly invariant?: string;
   /** All reachable states if the verdict is `holds`, otherwise those found before the violation. */
   readonly distinctStates: number;
@@ -59,7 +59,7 @@ export type EngineName = 'embedded' | 'tlc';
 
 export interface ModelChecker {
   readonly name: EngineName;
-  /** Checks invariants, deadlock and, in TLC, temporal properties. Rejects with `ModelCheckError`. */
+  /** Checks invariants, deadlock and temporal properties. Rejects with `ModelCheckError`. */
   check(model: Model, options?: CheckOptions): Promise<CheckResult>;
 }
 

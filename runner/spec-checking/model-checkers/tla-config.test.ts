@@ -22,6 +22,9 @@ test('reads the sections and the tags in comments', () => {
     invariants: ['TypeOK', 'NoSplitBrain', 'Third'],
     properties: [],
     checkDeadlock: false,
+    constraints: [],
+    actionConstraints: [],
+    postconditions: [],
     searchOptions: [],
     expects: 'NoSplitBrain',
   });
@@ -33,7 +36,7 @@ test('checks deadlocks by default, and reads properties and the engine', () => {
   expect(parsed.expects).toBeUndefined();
 });
 
-test('keeps what only TLC knows', () => {
+test('keeps constraints, symmetry and the like as they are written', () => {
   const lines = ['CONSTRAINT Small', 'SYMMETRY Perms', 'ACTION_CONSTRAINT A', 'VIEW v'];
   expect(parseConfig(['SPECIFICATION Spec', ...lines, ''].join('\n'), 'A.cfg').searchOptions).toEqual(lines);
 });
