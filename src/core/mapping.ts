@@ -2,7 +2,7 @@
  * A mapping translates the events of a run into steps of a TLA+ module. Code and spec meet only here.
  *
  * A run contains several instances of a protocol, such as one per actor. Each is followed from an initial state, through the module's graph
- * of reachable states or by TLC. Hidden actions have no event and may happen before any observation. So an instance has a set of candidate
+ * of reachable states or with real values. Hidden actions have no event and may happen before any observation. So an instance has a set of candidate
  * states, and diverges when no candidate is left.
  */
 import type { ProgramEvent } from './ports.js';
@@ -39,7 +39,7 @@ export interface Observation {
   readonly key: string;
   /** Exactly one of them happened. Empty if the observation only checks the state. */
   readonly steps: readonly LoggedStep[];
-  /** States in which no step needs to have happened. TLC cannot evaluate it, so it needs a spec with a state graph. */
+  /** States in which no step needs to have happened. It needs a spec with a state graph. */
   readonly still?: (state: SpecState) => boolean;
 }
 
@@ -82,7 +82,7 @@ export interface Mapping<Type extends string = string> {
   readonly model?: Model;
   /** The invariants in the configuration of `model`, which has none itself: a violation would leave its graph incomplete. */
   readonly invariants?: readonly string[];
-  /** The user's modules and configuration, unchanged. TLC follows runs through them. */
+  /** The user's modules and configuration, unchanged. The evaluator and TLC follow runs through them. */
   readonly written?: Model;
   /** It is that of a `LoggedSpec`. */
   readonly readsLog?: boolean;

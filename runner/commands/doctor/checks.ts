@@ -153,7 +153,7 @@ const CHECKS: readonly Check[] = [
   {
     id: 'tlc',
     required: false,
-    purpose: '--engine tlc and --engine both of spec check and spec trace; liveness properties',
+    purpose: '--engine tlc and --engine both of spec check and spec trace; --tlc',
     remedy: 'npx kelpie-dst spec install-tlc',
     look: async ({ environment }) => {
       const place = await findTlc({ environment });

@@ -155,6 +155,10 @@ export class Program {
     if (replaced === undefined && 'value' in assignment && assignment.module === undefined) return;
     if (replaced === undefined) throw this.#wrong(`${module} has no constant or definition ${name} to replace`);
     for (const copy of this.#resolver.copiesOf(replaced)) {
+      // In TLC, `Instance!Name` still means the definition as it is written, so its replacement can build on that.
+      const written = { ...copy };
+      if (assignment.module === undefined)
+        for (const call of this.#resolver.qualifiedCalls) if (call.definition === copy) call.definition = written;
       const place = bodyOf(copy)?.place ?? { module: this.#root, from: 0, to: 0 };
       if ('value' in assignment) {
         copy.meaning = { kind: 'value', value: assignment.value, parts: [], place, isClosed: true };

@@ -85,6 +85,8 @@ export class Resolver {
   readonly assumptions: Term[] = [];
   /** The expressions that have a prime. */
   readonly primed: Term[] = [];
+  /** The calls that name an instance, such as `A!Next`. */
+  readonly qualifiedCalls: { definition: Definition }[] = [];
   readonly #modules: ReadonlyMap<string, Module>;
   readonly #atoms: Atoms;
   readonly #language = nativesOf(LANGUAGE);
@@ -495,8 +497,11 @@ export class Resolver {
       return this.#term({ kind: 'operator', definition, up: 0, name: arg.token.text }, [], placeOf(arg, scope), scope.depth);
     });
     if (meaning.kind === 'variable') return term(meaning, []);
-    if (meaning.kind === 'definition')
-      return term({ kind: 'call', definition: meaning.definition, up: scope.depth - depth, name }, [...terms, ...passed]);
+    if (meaning.kind === 'definition') {
+      const call = term({ kind: 'call', definition: meaning.definition, up: scope.depth - depth, name }, [...terms, ...passed]);
+      if (call.kind === 'call' && expression.path?.length) this.qualifiedCalls.push(call);
+      return call;
+    }
     const { slot, isValue, definition } = meaning;
     return term({ kind: 'bound', up: scope.depth - 1 - slot, isValue, ...(definition && { definition }) }, [...terms, ...passed]);
   }

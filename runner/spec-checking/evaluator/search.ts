@@ -139,9 +139,9 @@ export function checkModel(model: Model, options: SearchOptions & { readonly tra
   const program = new Program(model);
   const { specification, init, next, invariants, properties } = program.config;
   program.checkAssumptions();
-  // Such a configuration only checks the assumptions.
+  // Such a configuration only checks the assumptions. The depth is the one that TLC reports.
   if ((specification ?? init ?? next ?? invariants[0] ?? properties[0]) === undefined)
-    return { verdict: 'holds', distinctStates: 0, depth: 0, trace: [] };
+    return { verdict: 'holds', distinctStates: 0, depth: 1, trace: [] };
   const behaviour = program.behaviour();
   const requirements = requirementsOf(program);
   const liveness = requirements.temporal.length === 0 ? undefined : new Liveness(program, behaviour, requirements.temporal);

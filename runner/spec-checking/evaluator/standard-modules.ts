@@ -267,6 +267,8 @@ export const STANDARD_MODULES: ReadonlyMap<string, StandardModule> = new Map(
       operators: TLC,
       words: 'out val v n Nat i d e x f g S w s Op Perm p 1 Len j Any a b',
     },
+    // Only proofs use its operators.
+    TLAPS: { extended: [], instantiated: [], operators: {}, words: '' },
     Bags: {
       extended: ['TLC'],
       instantiated: ['Naturals'],

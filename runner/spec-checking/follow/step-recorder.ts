@@ -1,4 +1,4 @@
-/** Collects the steps that a mapping makes of one run, for TLC. */
+/** Collects the steps that a mapping makes of one run, for the evaluator and TLC. */
 import type { LoggedStep, Mapping, Observation, ValueSteps } from '../../../src/core/mapping.js';
 import type { SpecReport, Violation } from '../../../src/core/run.js';
 import type { TraceEvent } from '../../../src/core/trace.js';

@@ -151,9 +151,9 @@ describe.each(specs.map((spec) => ({ spec, module: spec.module })))('$module', (
 
     test('have the action Crash', () => expect(spec.source).toMatch(/^Crash(\(\w+\))? ==/m));
 
-    test('check temporal properties with TLC, under fairness', () => {
+    test('check temporal properties under fairness', () => {
       expect(liveness).not.toEqual([]);
-      for (const { parsed } of liveness) expect(parsed).toMatchObject({ engine: 'tlc', specification: 'LiveSpec', invariants: [] });
+      for (const { parsed } of liveness) expect(parsed).toMatchObject({ specification: 'LiveSpec', invariants: [] });
     });
   });
 

@@ -300,7 +300,9 @@ class Parser {
   #isBound(): boolean {
     let ahead = this.#is('<<') ? 1 : 0;
     while (this.#here(ahead).kind === 'name' && this.#here(ahead + 1).text === ',') ahead += 2;
-    return this.#here(ahead).kind === 'name' && this.#here(ahead + (this.#is('<<') ? 2 : 1)).text === '\\in';
+    const behind = this.#is('<<') ? ['>>', '\\in'] : ['\\in'];
+    const { kind, text } = this.#here(ahead);
+    return kind === 'name' && !/^(?:TRUE|FALSE)$/.test(text) && behind.every((one, at) => this.#here(ahead + 1 + at).text === one);
   }
 
   #atom(): Expression {
