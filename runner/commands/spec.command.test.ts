@@ -34,7 +34,7 @@ describe('spec check', () => {
     expect(lines[0]).toMatch(/configuration +engine +verdict +invariant +states +depth +seconds$/);
     expect(stdout).toMatch(/^ ✓ KelpieCheckpoint +embedded holds +82 +11 +\d+\.\d\d$/m);
     expect(stdout).toMatch(/^ ✓ KelpieCheckpoint_SequenceFirst +embedded violated SequenceGapFree +\d+ +4 /m);
-    expect(stdout).toMatch(/^ - KelpieCheckpoint_Liveness +embedded skipped +only tlc can check it$/m);
+    expect(stdout).toMatch(/^ ✓ KelpieCheckpoint_Liveness +embedded holds /m);
     expect(lines.at(-1)).toBe(`${lines.length - 2} checks, all with the expected verdict`);
   });
 

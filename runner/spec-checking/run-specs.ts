@@ -237,10 +237,11 @@ function withReasons(violations: readonly Violation[], rejections: readonly Viol
   const explained = violations.map((violation) => {
     const same = rejections.find(({ invariant, event }) => invariant === violation.invariant && event === violation.event);
     if (same === undefined) return violation;
+    const reason = same.seen.replace(`${same.sentence}: `, '');
     return {
       ...violation,
       ...(same.sentence && { sentence: same.sentence }),
-      expected: `${violation.expected}. ${same.seen.replace(`${same.sentence}: `, '')}`,
+      expected: `${violation.expected}. ${reason.charAt(0).toUpperCase()}${reason.slice(1)}`,
     };
   });
   return [...explained, ...rejections.filter(({ invariant }) => violations.every((one) => one.invariant !== invariant))];

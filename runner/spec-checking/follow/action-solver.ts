@@ -15,8 +15,8 @@ import type { SpecValues } from './spec-values.js';
 /** One try of a logged step. */
 export interface Attempt {
   readonly args: readonly unknown[];
-  /** Is told of each conjunct of the action before it is evaluated, and without one when they all hold. */
-  reach(conjunct?: Term): void;
+  /** Is told of each conjunct of the action before it is evaluated, with the number of those before it, and without one when they all hold. */
+  reach(conjunct?: Term, position?: number): void;
 }
 
 export class ActionSolver {
@@ -26,6 +26,7 @@ export class ActionSolver {
   readonly #next: Term;
   /** The terms that lead to a call of the action. */
   readonly #leading = new Set<Term>();
+  readonly #conjuncts: readonly Term[];
   readonly #body: Solver;
   readonly #ways: Solver;
   /** False if `Next` never calls the action, or also does so elsewhere, as under `\A`. */
@@ -43,6 +44,7 @@ export class ActionSolver {
       this.#attempt.reach();
       return then();
     };
+    this.#conjuncts = body === undefined ? [] : reportedIn(body);
     this.#body = body === undefined ? FAILS : this.#reporting(body, reported);
     this.#ways = this.#way(next, HOLDS);
     this.#isComplete = this.#leading.has(next) && [...this.#leading].every((term) => this.#isPassable(term));
@@ -112,12 +114,13 @@ export class ActionSolver {
   /** The body of the action, which tells the attempt how far it gets. */
   readonly #reporting: Compile = (term, rest) => {
     const { steps } = this.#program;
-    const reported =
-      (conjunct: Term, solver: Solver): Solver =>
-      (bindings, then) => {
-        this.#attempt.reach(conjunct);
+    const reported = (conjunct: Term, solver: Solver): Solver => {
+      const position = this.#conjuncts.indexOf(conjunct);
+      return (bindings, then) => {
+        this.#attempt.reach(conjunct, position);
         return solver(bindings, then);
       };
+    };
     if (term.kind === 'and')
       return conjunctsOf(term).reduceRight((later, conjunct, at) => {
         const solver = this.#reporting(conjunct, later);
@@ -158,6 +161,13 @@ export class ActionSolver {
     if (definition === this.#action) return [at - (parts.length - definition.arities.length)];
     return this.#positionsOf(body, parts.length - 1 - at, [...path, definition]);
   }
+}
+
+/** The parts of an action that a rejection may name, in the order of its text. */
+function reportedIn(term: Term): readonly Term[] {
+  if (term.kind === 'and') return term.parts.flatMap(reportedIn);
+  if (term.kind === 'exists' || term.kind === 'let') return [term, ...reportedIn(partOf(term, -1))];
+  return term.kind === 'if' ? [term, ...term.parts.slice(1).flatMap(reportedIn)] : [term];
 }
 
 const namesOf = (widths: readonly number[]): number => widths.reduce((sum, width) => sum + Math.max(width, 1), 0);

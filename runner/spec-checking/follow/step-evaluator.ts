@@ -204,13 +204,10 @@ export class StepEvaluator {
     };
     return {
       args: step.args ?? [],
-      reach: (conjunct) =>
+      reach: (conjunct, position = 0) =>
         conjunct === undefined
           ? furthest.reach(STAGE.next, 0, () => this.#in(state, noSuchStep(this.#spec)))
-          : // Of two conjuncts that begin together, the inner one is shorter.
-            furthest.reach(STAGE.conjunct, conjunct.place.from + 1 / (conjunct.place.to - conjunct.place.from + 1), () =>
-              this.#in(state, reasonAt(conjunct)),
-            ),
+          : furthest.reach(STAGE.conjunct, position, () => this.#in(state, reasonAt(conjunct))),
     };
   }
 
