@@ -1,6 +1,5 @@
-import { dirname } from 'node:path';
-import { createRequire } from 'node:module';
 import { expect, test } from 'vitest';
+import { buildIn, installedDirectory } from '../../../src/servers/postgres/binary/builds.js';
 import { extensionFiles } from '../../../src/servers/postgres/engine/extensions.js';
 import { SIMULATED_EXTENSIONS, withSimulatedExtensions } from './extensions.js';
 
@@ -14,7 +13,7 @@ test('a dump keeps only the extensions that can be simulated', () => {
 });
 
 test('the list is that of PGlite', () => {
-  const files = extensionFiles(dirname(createRequire(import.meta.url).resolve('@electric-sql/pglite')));
+  const files = extensionFiles(buildIn(installedDirectory()));
   const shipped = [...files.keys()].flatMap((path) => /([^/]+)\.control$/.exec(path)?.[1] ?? []);
   expect(SIMULATED_EXTENSIONS).toEqual(shipped.sort());
 });

@@ -114,6 +114,16 @@ test('a cancel request ends a statement, and pg_terminate_backend a session', as
   expect(seen).toEqual(['57014', '57P01', '2']);
 });
 
+test('pgvector finds the nearest row through its index, in every session', async () => {
+  const seen = await withTwo(async (a, b) => {
+    await a.query(`create extension vector; create table notes (id int, embedding vector(2));
+      create index on notes using hnsw (embedding vector_l2_ops); insert into notes values (1, '[0,1]'), (2, '[1,0]')`);
+    await b.query('set enable_seqscan = off');
+    return answer(b, "select id from notes order by embedding <-> '[0.9,0]' limit 1");
+  });
+  expect(seen).toBe('2');
+});
+
 test('PL/pgSQL, extensions and statements that need a checkpoint work in every run', async () => {
   const seen = await withTwo(async (a, b) => {
     await a.query(['pgcrypto', '"uuid-ossp"', 'citext', 'pg_trgm'].map((name) => `create extension ${name}`).join(';'));

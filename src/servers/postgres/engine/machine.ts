@@ -114,7 +114,7 @@ export class Machine implements CallContext {
   static async start(build: Build, system: System): Promise<Machine> {
     const { code, addresses } = await editedBinary(build);
     const machine = new Machine(system, addresses);
-    await machine.#instantiate(build.directory, new Wasm.Module(code));
+    await machine.#instantiate(build, new Wasm.Module(code));
     return machine;
   }
 
@@ -163,7 +163,8 @@ export class Machine implements CallContext {
     return this.exports.emscripten_builtin_memalign(WASM_PAGE_BYTES, bytes);
   }
 
-  async #instantiate(directory: string, module: CompiledModule): Promise<void> {
+  async #instantiate(build: Build, module: CompiledModule): Promise<void> {
+    const { directory } = build;
     const { memory } = this;
     const glue = (await import(pathToFileURL(join(directory, 'pglite.js')).href)) as { default(options: object): Promise<Runtime> };
     let imports: Imports = {};
@@ -190,10 +191,7 @@ export class Machine implements CallContext {
     });
     this.#runtime.FS.chmod(PROGRAM, 0o555);
     this.files = new Files(this.#runtime.FS, (length) => this.system.randomBytes(length));
-    this.files.add(
-      ROOT,
-      new Map([...extensionFiles(directory)].filter(([path]) => !this.#runtime.FS.analyzePath(`${ROOT}/${path}`).exists)),
-    );
+    this.files.add(ROOT, new Map([...extensionFiles(build)].filter(([path]) => !this.#runtime.FS.analyzePath(`${ROOT}/${path}`).exists)));
     this.libraries = this.#linker(imports);
     // Instantiation and Emscripten have written to these without the barrier.
     memory.touch(0, this.#stackTop - STACK_BYTES);

@@ -23,7 +23,7 @@ function newSetup(schema: SchemaProgram, place: Place): Setup {
     async dataAfter(empty, _cluster, build) {
       const thread = new URL('./migration-thread.js', import.meta.url);
       const run = async (): Promise<ProgramData> => program.run<FileTree>(thread, { build, empty: await empty() });
-      return (await cachedProgramData(cacheOf(build), build.version, program, run)).data;
+      return (await cachedProgramData(cacheOf(build), build.dataKey, program, run)).data;
     },
   };
 }

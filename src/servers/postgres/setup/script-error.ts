@@ -1,6 +1,7 @@
 /** The error of a schema script, with its line and a remedy. */
 import { UsageError } from '../../../core/usage-error.js';
 import { lineAt, type Script } from '../../schema/schema.js';
+import { INSTALL_VECTOR } from '../binary/builds.js';
 import type { ServerError } from '../messages.js';
 
 /** A part of a script that is sent as one message. */
@@ -16,6 +17,7 @@ export interface Query {
 const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/^role .* does not exist/, 'create the role first, or dump with --no-owner --no-privileges'],
   [/cannot run inside a transaction block|^unsafe use of new value/, 'put that statement into a file of its own'],
+  [/^extension "vector" is not available/, INSTALL_VECTOR],
   [/pg_database_datname_index/, 'put CREATE DATABASE into the file that has the \\connect'],
 ];
 

@@ -73,7 +73,7 @@ export function scriptSetup(scripts: readonly Script[]): Setup {
     key,
     dataAfter(empty, cluster, build) {
       const apply = async (): Promise<FileTree> => applyScripts(withQueries(scripts), [], await empty(), cluster);
-      return cachedData(cacheOf(build), [build.version, key], apply);
+      return cachedData(cacheOf(build), [build.dataKey, key], apply);
     },
   };
 }
