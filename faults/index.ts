@@ -158,6 +158,10 @@ import { backendTerminated } from './database/backend-terminated.js';
 import { commitResponseLost } from './database/commit-response-lost.js';
 import { slowStatement } from './database/slow-statement.js';
 import { tooManyConnections } from './database/too-many-connections.js';
+import { awsDuplicateMessage } from './service/aws-duplicate-message.js';
+import { awsErrorAfterWrite } from './service/aws-error-after-write.js';
+import { awsLateMessage } from './service/aws-late-message.js';
+import { awsThrottled } from './service/aws-throttled.js';
 import { redisBusy } from './database/redis-busy.js';
 import { redisLoading } from './database/redis-loading.js';
 import { redisOutOfMemory } from './database/redis-out-of-memory.js';
@@ -336,4 +340,8 @@ export const faults: readonly Fault[] = [
   redisLoading,
   redisOutOfMemory,
   redisReadOnly,
+  awsDuplicateMessage,
+  awsErrorAfterWrite,
+  awsLateMessage,
+  awsThrottled,
 ];

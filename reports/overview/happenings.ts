@@ -1,5 +1,6 @@
 /** Collects what an overview tells, one event at a time and in bounded memory, so that a passing run needs no trace. */
 import type { EventDescription, EventDescriptions, EventTrait, OperationStep } from '../../src/core/event-descriptions.js';
+import { withOperation } from '../../src/core/operations/request-operation.js';
 import type { Micros, NodeId, TraceValue } from '../../src/core/ports.js';
 import { OTHER_HOST, type Run } from '../../src/core/run.js';
 import type { TraceEvent, WorldEvent } from '../../src/core/trace.js';
@@ -13,6 +14,7 @@ const MOMENTS_MAX = 1_000;
 const EPISODES_MAX = 1_000;
 const KINDS_MAX = 100;
 const SUBJECTS_MAX = 100_000;
+const OPEN_MAX = 10_000;
 const OTHER_KINDS = 'other';
 
 const WORLD_TYPES: ReadonlySet<string> = new Set(['phase', 'fault', 'boot', 'kill', 'crash', 'exit', 'stop', 'pause', 'resume']);
@@ -62,6 +64,8 @@ export class HappeningsWatch {
   readonly #noted: Noted[] = [];
   readonly #episodes = new Map<string, Episode>();
   readonly #kinds = new Map<string, number>();
+  /** The kinds of the operations that have not ended. */
+  readonly #open = new Map<string, string>();
   readonly #outcomes = new Map<Outcome, number>();
   readonly #measurements = new Map<string, Measurement>();
   #begun = 0;
@@ -74,7 +78,7 @@ export class HappeningsWatch {
       this.#measurements.set(measurement.probe, measurement);
     }
     const step = operationStepOf(event);
-    if (step !== undefined) this.#count(step);
+    if (step !== undefined) this.#count(step, `${event.node} ${step.id}`);
     if (event.meaning?.isRecovery === true) this.#note({ kind: 'recovery', event });
     this.#followOwner(event);
   }
@@ -120,11 +124,25 @@ export class HappeningsWatch {
     else this.#omitted++;
   }
 
-  #count(step: OperationStep): void {
-    if ('outcome' in step) return void this.#outcomes.set(step.outcome, (this.#outcomes.get(step.outcome) ?? 0) + 1);
-    this.#begun++;
-    const kind = this.#kinds.has(step.kind) || this.#kinds.size < KINDS_MAX ? step.kind : OTHER_KINDS;
-    this.#kinds.set(kind, (this.#kinds.get(kind) ?? 0) + 1);
+  #count(step: OperationStep, key: string): void {
+    if (!('outcome' in step)) {
+      this.#begun++;
+      if (this.#open.size < OPEN_MAX) this.#open.set(key, step.kind);
+      return this.#addToKind(step.kind, 1);
+    }
+    this.#outcomes.set(step.outcome, (this.#outcomes.get(step.outcome) ?? 0) + 1);
+    const kind = this.#open.get(key);
+    this.#open.delete(key);
+    if (step.detail === undefined || kind === undefined || !this.#kinds.has(kind)) return;
+    this.#addToKind(kind, -1);
+    this.#addToKind(withOperation(kind, step.detail), 1);
+  }
+
+  #addToKind(own: string, change: 1 | -1): void {
+    const kind = this.#kinds.has(own) || this.#kinds.size < KINDS_MAX ? own : OTHER_KINDS;
+    const count = (this.#kinds.get(kind) ?? 0) + change;
+    if (count === 0) this.#kinds.delete(kind);
+    else this.#kinds.set(kind, count);
   }
 
   /** A takeover is a gain of a subject that another host still owned, alive or not. */

@@ -23,6 +23,7 @@ const SEAMS: Readonly<Record<Seam, true>> = {
   connection: true,
   sql: true,
   redis: true,
+  aws: true,
   sandbox: true,
   timer: true,
   step: true,

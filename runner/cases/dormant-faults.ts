@@ -19,6 +19,7 @@ export const OPEN_CAPABILITIES: readonly Capability[] = [
   'simulation',
   'postgres',
   'redis',
+  'aws',
 ];
 
 /** Episodes on other hosts are numbered from here, so that their labels differ from those on the servers of the budget. */

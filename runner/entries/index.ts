@@ -200,6 +200,9 @@ export { mysql, type MysqlMethods, type MysqlOptions } from '../../src/servers/m
 export { postgres, type PostgresMethods, type PostgresOptions } from '../../src/servers/postgres/server.js';
 export type { RedisMethods, RedisValue } from '../../src/servers/redis/handle.js';
 export { redis, type RedisOptions } from '../../src/servers/redis/server.js';
+export { aws } from '../../src/servers/aws/server.js';
+export type { AwsMessage, AwsMethods, AwsObject } from '../../src/servers/aws/handle.js';
+export type { AwsOptions } from '../../src/servers/aws/options.js';
 export { smtp, type SmtpMethods, type SmtpOptions } from '../../src/servers/smtp/server.js';
 export type { ReceivedMail } from '../../src/servers/smtp/session.js';
 export { callExport } from '../../src/node/exported-calls.js';

@@ -313,6 +313,17 @@ const SUBJECTS: Readonly<Record<string, Subject>> = {
       }),
     changes: { port: 7_000 },
   },
+  aws: {
+    observe: (options) =>
+      outcomeOf(async (sim) => {
+        const cloud = sim.host('aws', library.aws(options));
+        await cloud.listening();
+        await fetch('http://aws/', { method: 'POST', body: new URLSearchParams({ Action: 'Publish', TopicArn: 'news', Message: 'a' }) });
+        return [cloud.topicArn('news'), cloud.objects('files'), cloud.messages('jobs').length, cloud.published('news').length];
+      }),
+    base: { buckets: ['files'], queues: ['jobs'], topics: ['news'] },
+    changes: { buckets: [], queues: [], topics: [], subscriptions: [{ topic: 'news', queue: 'jobs' }], region: 'eu-west-1' },
+  },
   draw: {
     observe: (options) => draw(1, plain, options),
     base: { profile: 'all', strategy: 'pos' },

@@ -40,8 +40,13 @@ export type EventTrait =
 /** How an operation ended for its client. `completed`: it got a response, of which the description knows no more. */
 export type OperationOutcome = 'succeeded' | 'completed' | 'failed' | 'indeterminate';
 
-/** The beginning of an operation of some `kind`, or its end. `id` is the same in both, and unique on its host. */
-export type OperationStep = { readonly id: string; readonly kind: string } | { readonly id: string; readonly outcome: OperationOutcome };
+/**
+ * The beginning of an operation of some `kind`, or its end. `id` is the same in both, and unique on its host. `detail` is a part of its kind that
+ * was not known at its beginning.
+ */
+export type OperationStep =
+  | { readonly id: string; readonly kind: string }
+  | { readonly id: string; readonly outcome: OperationOutcome; readonly detail?: string | undefined };
 
 export interface EventDescription<Body = EventFields> {
   /** The event in plain words, after the name of its host: `confirms order 4`. */

@@ -29,6 +29,11 @@ export interface HostOptions {
   readonly callable?: boolean;
 }
 
+export interface StartOptions extends HostOptions {
+  /** See `ServerProgram.isManaged`. */
+  readonly isManaged?: boolean | undefined;
+}
+
 /** One host. The disk and clock of its machine outlive its processes. */
 export interface HostHandle<T> {
   readonly name: NodeId;
@@ -76,7 +81,7 @@ export interface LinkChange {
 /** Every program of a scenario gets this as `stage.hosts`. */
 export interface Hosts {
   /** Programs begin in the order of these calls, so a client finds earlier servers that listen at once. */
-  start<T>(name: NodeId, program: HostStart<T>, options?: HostOptions): HostHandle<T>;
+  start<T>(name: NodeId, program: HostStart<T>, options?: StartOptions): HostHandle<T>;
   /** Cuts the connection between two hosts, or two groups, in both directions. */
   partition(a: NodeId | readonly NodeId[], b: NodeId | readonly NodeId[]): void;
   /** Undoes every `partition`. */

@@ -57,7 +57,7 @@ export interface FaultDraw {
  * @example
  * const unused = USES.filter((use) => run.case.faults.every(({ dormant }) => !dormant?.uses.includes(use)));
  */
-export const USES = ['network', 'datagrams', 'disk', 'database', 'service', 'connections', 'postgres', 'redis'] as const;
+export const USES = ['network', 'datagrams', 'disk', 'database', 'service', 'connections', 'postgres', 'redis', 'aws'] as const;
 export type Use = (typeof USES)[number];
 
 /**

@@ -49,6 +49,8 @@ export interface StepOperation {
 /** A step that is about to happen. */
 export interface Step extends StepAddress {
   readonly operation: StepOperation;
+  /** If its label has the operation of a request, as in `POST / (SendMessage)`: its second address, among all requests with that path. */
+  readonly byRoute?: Pick<StepAddress, 'step' | 'occurrence'> | undefined;
   /** The step before it in the same process. Undefined for the first one. */
   readonly previous: StepOperation | undefined;
   readonly incarnation: number;

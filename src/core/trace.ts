@@ -13,7 +13,13 @@ export type WorldEvent =
   | { readonly type: 'phase'; readonly phase: 'setup' | 'chaos' | 'heal' | 'verify' | 'end'; readonly round?: number }
   /** All wall clocks move forward, and nothing else happens in that time. See `Calendar`. */
   | { readonly type: 'skip'; readonly micros: Micros }
-  | { readonly type: 'boot'; readonly reason: 'start' | 'restart'; readonly outside?: true; readonly version?: string }
+  | {
+      readonly type: 'boot';
+      readonly reason: 'start' | 'restart';
+      readonly outside?: true;
+      readonly managed?: true;
+      readonly version?: string;
+    }
   | { readonly type: 'kill'; readonly reason: string }
   | { readonly type: 'stop' }
   | { readonly type: 'exit'; readonly code?: number }

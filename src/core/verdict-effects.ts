@@ -44,6 +44,7 @@ const VERDICT_EFFECTS: { readonly [S in Seam]: Readonly<Record<Seams[S][1]['kind
     'lose-response': ['connection-error'],
   },
   redis: { delay: ['service-error'], refuse: ['service-error'] },
+  aws: { fail: ['service-error'], delay: ['delay'], duplicate: ['duplicate'] },
   sandbox: {
     fail: ['service-error'],
     hang: ['service-error'],

@@ -53,6 +53,7 @@ import { ownProcessOf } from './process/own-process.js';
 import { locksOf } from './process/web-locks.js';
 import { ERROR_LOOKUPS } from './linux/system-errors.js';
 import { withLinuxFlags } from './linux/real-flags.js';
+import { nameOfFetch } from './http/operation-names.js';
 import { separateChunks } from './http/separate-chunks.js';
 import { watchAssertions } from './assertions/asserting-checks.js';
 import { watchCaught } from './assertions/caught-assertions.js';
@@ -190,7 +191,8 @@ const fetched: Provided = async (own, { args, original: ofThread }) => {
   const method = init?.method ?? (resource as Partial<Request>).method ?? 'GET';
   const url = new URL(typeof resource === 'object' && 'url' in resource ? resource.url : resource);
   const body = typeof init?.body === 'string' && init.body.length <= LOGGED_BODY_MAX ? ` ${init.body}` : '';
-  const settle = log.asks(url.host, `${method} ${url.pathname}${url.search}${body}`, () => init?.signal?.aborted !== true);
+  const isAwaited = (): boolean => init?.signal?.aborted !== true;
+  const settle = log.asks(url.host, `${method} ${url.pathname}${url.search}${body}`, isAwaited, () => nameOfFetch(method, url, init));
   try {
     const response = await web.fetch(resource, init);
     settle({ answer: `${response.status} ${response.statusText}`.trim() });
@@ -374,7 +376,8 @@ const programStarter =
   (path, options, called) => {
     const file = entryFile(path, options, called);
     const agentsOf = agentsWith(options);
-    const run: EntryProgram = (process, watch) => runProgram({ entry: file, options, agentsOf, watch, ...pinned }, process);
+    const run: EntryProgram = (process, watch, provided) =>
+      runProgram({ entry: file, options: { ...options, env: { ...provided, ...options.env } }, agentsOf, watch, ...pinned }, process);
     const sharedWith = (current: EntryProgram): readonly string[] => sharedPackages(file, entries.get(current) ?? file);
     entries.set(run, file);
     return Object.assign(run, { sharedPackages: sharedWith });

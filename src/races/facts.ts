@@ -1,6 +1,6 @@
 /** The state of a service as plain data, whichever store it comes from. */
 import type { JsonValue } from '../simulation-api/sim.js';
-import { daysAhead } from './sources.js';
+import { daysAhead, isCall } from './sources.js';
 
 export type JobState = 'waiting' | 'active' | 'completed' | 'failed';
 
@@ -36,6 +36,10 @@ export interface Traits {
   readonly counters?: Readonly<Record<string, number>>;
   /** It is a file that the app has only appended to, and never read. */
   readonly isAppendOnly?: boolean;
+  /** A request of the service has had it as its content, as with a message in a queue. */
+  readonly isSent?: boolean;
+  /** It is a message whose receiver must expect it twice. */
+  readonly mayRepeat?: boolean;
   /** Of a response: the sources that its request has read. */
   readonly uses?: readonly string[];
   readonly span?: Span;
@@ -49,6 +53,8 @@ export const sourcesOf = (facts: readonly Fact[]): readonly string[] => [...new 
 export const factsIn = (facts: readonly Fact[], source: string): readonly Fact[] => facts.filter(([own]) => own === source);
 
 export const isAppendOnly = ([, , traits]: Fact): boolean => traits?.isAppendOnly === true;
+
+export const isSent = ([source, , traits]: Fact): boolean => isCall(source) || traits?.isSent === true;
 
 export const canExpire = ([, , traits]: Fact): boolean => traits?.ttlMs !== undefined;
 

@@ -3,11 +3,27 @@ import { z } from 'zod';
 
 export const NAMES = z.array(z.string()).readonly();
 
+/** What the items have in common that a service sends again and again without any request. See `tolerances/polls.ts`. */
+export const POLLS = z
+  .array(
+    z.strictObject({
+      source: z.string(),
+      /** Each field that they have, with its values if those repeat. */
+      fields: z.record(z.string(), NAMES.nullable()),
+    }),
+  )
+  .readonly();
+export type Polls = z.infer<typeof POLLS>;
+
 export const HABITS = z.strictObject({
   /** Signatures of the messages that it sends without any request. */
   background: NAMES,
   /** Those of them that requests send too. They are no background while a request waits for its response. */
   shared: NAMES.optional(),
+  /** A call with such a signature is background only if it has the content of these. */
+  polls: POLLS.optional(),
+  /** Whether signatures and sources of calls have their operation. A saved case aims at the names that it was found with. */
+  namesOperations: z.literal(true).optional(),
   /** Signatures of rare jobs: the app sends them without any request, but does not poll with them. In a trial they are background between requests. */
   occasional: NAMES.optional(),
   /** The sources that those jobs write even if they find no work. */

@@ -1,5 +1,6 @@
 /** The requests of a definition after its setup: its own, and those of an OpenAPI document or a HAR file. */
 import { resolve } from 'node:path';
+import { graphQlOperationOf } from '../core/operations/graphql.js';
 import { UsageError } from '../core/usage-error.js';
 import { isObject } from '../core/values.js';
 import { loading } from '../sim/guard/gate.js';
@@ -14,7 +15,6 @@ import { openApiRequests } from './imported/openapi.js';
 import type { RequestFacts } from './observation.js';
 import { plainHeaders } from './service/client.js';
 import { routeOf } from './sources.js';
-import { isGraphQlQuery } from './stores/calls/call-facts.js';
 
 /** About one packet. */
 const SHORT_BODY_LENGTH = 1_400;
@@ -90,7 +90,7 @@ export function requestsOf(definition: RacesDefinition, setup: unknown, director
       path,
       route: field === undefined ? route : `${route} ${field}`,
       operation: operationOf([method, path, body, all]),
-      isQuery: isReadMethod(method) || isGraphQlQuery(body),
+      isQuery: isReadMethod(method) || graphQlOperationOf(body)?.isRead === true,
       body: sizeOf(body),
       content: typeof body === 'string' ? body : exactJson([body instanceof Uint8Array ? null : body, all]),
       hasIdempotencyKey,

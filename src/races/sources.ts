@@ -1,4 +1,5 @@
 /** The names under which state is compared and reported. Things that differ only by an id share one. */
+import { withOperation } from '../core/operations/request-operation.js';
 import { isTooDeep } from './nesting.js';
 
 const ID_LIKE = /[\w-]*\d[\w-]*|[\w-]{20,}/g;
@@ -26,8 +27,9 @@ const DAY_ENDS_MS = 797 * 60_000;
 export const daysAhead = (ms: number): number => Math.ceil((ms - DAY_ENDS_MS) / DAY_MS);
 
 export const fileSource = (path: string): string => `file ${path.replace(/[^/.]+/g, patternOf)}`;
-export const callRoute = (method: string, host: string, path: string): string => `${method} ${host}${patternOf(path.split('?')[0] ?? '')}`;
-export const callSource = (method: string, host: string, path: string): string => `call ${callRoute(method, host, path)}`;
+export const callRoute = (method: string, host: string, path: string, operation?: string): string =>
+  withOperation(`${method} ${host}${patternOf(path.split('?')[0] ?? '')}`, operation);
+export const callSource = (route: string): string => `call ${route}`;
 export const readSource = (name: string): string => `read ${name}`;
 export const responseSource = (name: string): string => `response ${name}`;
 

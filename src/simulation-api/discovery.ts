@@ -114,6 +114,7 @@ export async function discover(
 ): Promise<Found> {
   const booted = new Set<NodeId>();
   const outside = new Set<NodeId>();
+  const managed = new Set<NodeId>();
   const ended = new Set<NodeId>();
   const stopped = new Set<NodeId>();
   const versioned = new Set<NodeId>();
@@ -141,7 +142,8 @@ export async function discover(
     if (body.type === 'boot' && node !== TEST_HOST) ('outside' in body ? outside : booted).add(node);
     // A server may exit while its database is starting, and keep running after its restart.
     if (body.type === 'boot') ended.delete(node);
-    if (body.type === 'handle' && outside.has(node)) offers.add('service');
+    if (body.type === 'boot' && 'managed' in body) managed.add(node);
+    if (body.type === 'handle' && outside.has(node) && !managed.has(node)) offers.add('service');
     if (body.type === 'send' && 'port' in body) offers.add('connections');
     if (body.type === 'handle' && 'pid' in body && 'transaction' in body) offers.add('postgres');
     if (body.type === 'boot' && 'version' in body) versioned.add(node);
@@ -173,6 +175,7 @@ export async function discover(
     recorder,
     onStep(step) {
       if (step.operation.verb === 'command') offers.add('redis');
+      if (step.operation.verb === 'operation') offers.add('aws');
       if (!hasEnded && countsSteps && step.atMicros <= timeoutMicros) meter.see(step);
     },
     learning: { ended: () => void (hasEnded = true), goesOn: () => void (hasGoneOn = true), learned: (found) => void (learned = found) },

@@ -45,6 +45,8 @@ export function hostStarter(
   reports?: ProgramReports,
 ): Sim['host'] {
   const started: string[] = [];
+  /** The variables of the servers so far. */
+  let provided: ProgramOptions['env'];
 
   function startOf(name: string, program: Program, options: Options, called: Called): Startable {
     const watch = new ProgramWatch(name, options, (asked) => reports?.asked(asked));
@@ -53,7 +55,7 @@ export function hostStarter(
       const entry = environment.program(program, options, called);
       const run: HostStart<unknown> = (_platform, process) => {
         watch.starts();
-        return entry(process, watch);
+        return entry(process, watch, provided);
       };
       return { program, options, watch, entry, start: run };
     }
@@ -121,7 +123,8 @@ export function hostStarter(
     const current = startOf(name, program, usable, host);
     const server = program as Partial<ServerProgram<object>>;
     const options = { ...usable, restart: usable.restart ?? server.restart ?? 'never' };
-    const handle = hosts.start(name, current.start, options);
+    const handle = hosts.start(name, current.start, { ...options, isManaged: server.isManaged });
+    if (server.envOf !== undefined) provided = { ...server.envOf(name), ...provided };
     started.push(name);
     callers?.share(handle);
     onStart?.(name, options, handle);

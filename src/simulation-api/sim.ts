@@ -26,6 +26,10 @@ export interface ServerProgram<Methods extends object> {
   readonly product?: string;
   /** The policy of its host when the option `restart` is left out. */
   readonly restart?: RestartPolicy;
+  /** A provider runs it. Faults never crash its host, and it has faults of its own instead of those of outside services. */
+  readonly isManaged?: boolean;
+  /** The variables by which programs find it. Every entry module gets them, unless its option `env` has others. */
+  envOf?(host: string): Readonly<Record<string, string>>;
 }
 
 /** Thrown when the state that a check reads is not available at this moment. `always` skips the moment, and `eventually` tries again. */

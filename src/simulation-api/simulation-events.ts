@@ -1,17 +1,21 @@
 /** Events of a `simulation()`: requests between its hosts, what it states about itself, and the values that it draws. */
 import { callEvents } from '../core/call-events.js';
+import { withOperation } from '../core/operations/request-operation.js';
 import type { TraceValue } from '../core/ports.js';
 import type { Sentences } from '../core/trace.js';
-import { describing, type EventDescriptions, extended, type OperationOutcome } from '../core/event-descriptions.js';
+import { describing, type EventDescriptions, extended, type OperationOutcome, type OperationStep } from '../core/event-descriptions.js';
 
 export { keepBeside } from '../sim/trace/event-sources.js';
 
+/** The name of an HTTP request in AWS, GraphQL or JSON-RPC. Its end has it if its body was written after its beginning. */
+export type Named = { readonly operation?: string };
+
 /** What hosts ask each other, for the trace. `request` counts the requests of their sender. */
 export type HostEvent =
-  | { readonly type: 'request'; readonly to: string; readonly request: number; readonly body: TraceValue }
+  | ({ readonly type: 'request'; readonly to: string; readonly request: number; readonly body: TraceValue } & Named)
   | { readonly type: 'handle'; readonly from: string; readonly request: number; readonly body: TraceValue }
-  | { readonly type: 'answer'; readonly from: string; readonly request: number; readonly body: TraceValue }
-  | { readonly type: 'request.failed'; readonly to: string; readonly request: number; readonly code: string };
+  | ({ readonly type: 'answer'; readonly from: string; readonly request: number; readonly body: TraceValue } & Named)
+  | ({ readonly type: 'request.failed'; readonly to: string; readonly request: number; readonly code: string } & Named);
 
 export type CheckEvent =
   | {
@@ -62,11 +66,22 @@ function outcomeOf(body: unknown): OperationOutcome {
   return body < '400' ? 'succeeded' : 'failed';
 }
 
+const endOf = (id: readonly unknown[], outcome: OperationOutcome, detail: unknown): OperationStep => ({
+  id: JSON.stringify(id),
+  outcome,
+  ...(typeof detail === 'string' && { detail }),
+});
+
 /** The operations of a simulation are the requests between its hosts. */
 const REQUESTS: EventDescriptions = {
-  request: { operationStep: ({ to, request, body }) => ({ id: JSON.stringify([to, request]), kind: kindOf(to, body) }) },
-  answer: { operationStep: ({ from, request, body }) => ({ id: JSON.stringify([from, request]), outcome: outcomeOf(body) }) },
-  'request.failed': { operationStep: ({ to, request }) => ({ id: JSON.stringify([to, request]), outcome: 'failed' }) },
+  request: {
+    operationStep: ({ to, request, body, operation }) => ({
+      id: JSON.stringify([to, request]),
+      kind: withOperation(kindOf(to, body), operation as Named['operation']),
+    }),
+  },
+  answer: { operationStep: ({ from, request, body, operation }) => endOf([from, request], outcomeOf(body), operation) },
+  'request.failed': { operationStep: ({ to, request, operation }) => endOf([to, request], 'failed', operation) },
 };
 
 const WITHOUT_OPERATIONS = describing(SIMULATION_SENTENCES, (type) => IMPORTANCE[type]);

@@ -69,6 +69,7 @@ function makeProject(): string {
   mkdirSync(join(cwd, 'node_modules', '.bin'), { recursive: true });
   writeFileSync(join(cwd, 'node_modules', '.bin', 'kelpie-node'), KELPIE_NODE, { mode: 0o755 });
   for (const name of [...INSTALLED, 'vitest']) symlinkSync(join(root, 'node_modules', name), join(cwd, 'node_modules', name));
+  symlinkSync(join(root, 'node_modules', '@aws-sdk'), join(cwd, 'node_modules', '@aws-sdk'));
   symlinkSync(root, join(cwd, 'node_modules', 'kelpie-dst'));
   const dependencies = Object.fromEntries([...INSTALLED, 'kelpie-dst', '@electric-sql/pglite'].map((name) => [name, '*']));
   writeFileSync(join(cwd, 'package.json'), JSON.stringify({ type: 'module', dependencies }));

@@ -40,6 +40,7 @@ const LIBRARY: readonly Section[] = [
       ['mysql', 'MysqlOptions', 'MysqlMethods'],
       ['mongodb', 'MongodbOptions', 'MongodbMethods'],
       ['redis', 'RedisOptions', 'RedisMethods'],
+      ['aws', 'AwsOptions', 'AwsMethods'],
       ['smtp', 'SmtpOptions', 'SmtpMethods'],
     ],
   },

@@ -23,9 +23,11 @@ export class IgnorePatterns {
       this.#unmatched = [...survey.options.ignore, ...survey.options.bestEffort];
     }
     if (this.#unmatched.length === 0) return;
+    const unseen = observation.results.flatMap(({ messages }) => messages).filter(({ leavesNoState }) => leavesNoState === true);
     const facts: readonly Fact[] = [
       ...(survey?.collections.map((table): Fact => [table, null]) ?? []),
       ...(survey?.states.flat() ?? []),
+      ...unseen.map(({ text }): Fact => [text, null]),
       ...[observation, ...(retry === undefined ? [] : [retry])].flatMap((outcome) => [...outcome.state, ...responseFacts(outcome.results)]),
     ];
     const paths = [...new Set(nodesIn(facts).map(({ path }) => path))].filter((path) => !this.#paths.has(path));

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { reportOf } from './report-of.js';
+import { reportOf, withAcceptance } from './report-of.js';
 
 function reportWith(explored: object, searched = {}) {
   const usual = { tried: { pairs: 1, interleavings: 4 }, notTried: [], notes: [], caveats: [] };
@@ -17,6 +17,7 @@ test.each([
   [{ hasNoEffect: true }, 'no request changes what is compared'],
   [rule(0), "the rule 'no negative stock'"],
   [untested(0), 'any race'],
+  [{ caveats: [{ id: 'races/uncompared/data to broker', text: '' }] }, "'data to broker'"],
 ])('a search that had nothing to judge is undecided: %j', (explored, why) => {
   expect(reportWith(explored)).toMatchObject({ verdict: 'unknown', notTried: [expect.stringContaining(why)] });
 });
@@ -27,3 +28,12 @@ test.each([[{}], [rule(1)], [untested(1)], [rule(0), { isShard: true }]])(
     expect(reportWith(explored, searched).verdict).toBe('pass');
   },
 );
+
+test.each([
+  ['repeated-call/pay@call POST api/graphql (pay)', 'known'],
+  ['repeated-call/pay@call POST api/graphql', 'known'],
+  ['repeated-call/pay@call POST api/graphql (refund)', undefined],
+])('the id %s accepts a finding about an operation: %s', (id, reason) => {
+  const saved = { finding: { id: 'repeated-call/pay', exactId: 'repeated-call/pay@call POST api/graphql (pay)' } };
+  expect(withAcceptance(saved, [saved], new Map([[id, 'known']])).accepted).toBe(reason);
+});

@@ -1,10 +1,12 @@
 /** The verdict and the report of a search, from plain data. */
 import { masked } from '../../../reports/credentials.js';
 import { failsSearch, type RaceFinding, type RacesReport } from '../../../reports/races/races-report.js';
+import { withoutOperations } from '../../../src/core/operations/request-operation.js';
 import { EXIT } from '../../../src/core/run.js';
 import { acceptedPathOf } from '../../files/accepted.js';
 import { type Located, oneOfEachCode } from './same-code.js';
 import { type Explored, untestedId } from './search/tally.js';
+import { uncomparedIn } from './study/uncompared.js';
 import { currentOrigin } from '../../files/current-origin.js';
 import { mayNameFinding } from '../../stored/accepted.js';
 
@@ -38,9 +40,9 @@ export interface Searched {
   readonly wallMs: number;
 }
 
-/** Those under which it may be accepted, the most exact first. */
+/** Those under which it may be accepted, the most exact first. The route of a call names it too, without the operation. */
 function idsOf({ finding: { id, exactId = id } }: Saved): readonly string[] {
-  const ids = [exactId, id];
+  const ids = [...new Set([exactId, withoutOperations(exactId)]), id];
   return [...ids, ...ids.map((one) => masked(one))];
 }
 
@@ -87,10 +89,11 @@ function unmatchedNotes({ file, unmatched }: Searched, saved: readonly Saved[], 
 function unjudgedIn({ explored: { tried, hasNoEffect, rules = [], caveats }, isShard }: Searched): readonly string[] {
   if (tried.pairs === 0) return [NOTHING_WRITES];
   if (hasNoEffect === true) return [NOTHING_COMPARED];
-  if (isShard === true) return [];
+  const uncompared = uncomparedIn(caveats);
+  if (isShard === true) return uncompared;
   const unchecked = rules.filter(({ trials }) => trials === 0).map(({ name }) => `the rule '${name}', because no trial could check it`);
   const hasRaced = tried.interleavings > 0 || !caveats.some(({ id }) => id === untestedId('interleavings'));
-  return hasRaced ? unchecked : [NOTHING_RACED, ...unchecked];
+  return [...(hasRaced ? [] : [NOTHING_RACED]), ...unchecked, ...uncompared];
 }
 
 export function reportOf(searched: Searched, saved: readonly Saved[], accepted: Accepted): RacesReport {

@@ -3,7 +3,9 @@ import { plainWords, shownText } from '../../../reports/plain-events.js';
 import type { RaceStep } from '../../../reports/races/races-report.js';
 import { stepText } from '../../../reports/races/races-steps.js';
 import { isLockWait } from '../../../src/core/observed.js';
+import { withOperation, withoutOperations } from '../../../src/core/operations/request-operation.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
+import type { Named } from '../../../src/simulation-api/simulation-events.js';
 import { shortName } from '../../../src/races/derived-requests.js';
 import type { RacesEvent } from '../../../src/races/service/stage.js';
 import { isCall } from '../../../src/races/sources.js';
@@ -26,7 +28,8 @@ function actionOf(event: TraceEvent): Action | undefined {
   if (body.type === 'request' && 'to' in body && 'body' in body) {
     // What is observed has more detail, but may be missing or belong to another call if a held one is overtaken.
     const own = String(body.body);
-    return withText({ kind: 'call', peer: shownText(String(body.to)), subject: shownText(request.startsWith(own) ? request : own) });
+    const subject = withoutOperations(request).startsWith(own) ? request : withOperation(own, (body as Named).operation);
+    return withText({ kind: 'call', peer: shownText(String(body.to)), subject: shownText(subject) });
   }
   if (request === '') return undefined;
   if (isLockWait(body.type)) return withText({ kind: 'lock-wait', subject: shownText(statement) });
@@ -36,10 +39,10 @@ function actionOf(event: TraceEvent): Action | undefined {
   return withText({ kind: 'statement', subject: shownText(statement), ...outcome, ...failure });
 }
 
-/** Whether a step names this table, key or called host. */
+/** Whether a step names this table, key or called host and operation. */
 export function concerns({ kind, peer, subject = '' }: Action, source: string): boolean {
-  if (isCall(source)) return `${peer}:`.startsWith(`${source.split(/[ /]/)[2]}:`);
-  return (kind === 'statement' || kind === 'lock-wait') && storeKindOf(source)?.isNamedIn(subject, source) === true;
+  if (isCall(source)) return `${peer}:`.startsWith(`${source.split(/[ /]/)[2]}:`) && subject.includes(/ \(.*/.exec(source)?.[0] ?? '');
+  return (kind === 'statement' || kind === 'lock-wait' || kind === 'call') && storeKindOf(source)?.isNamedIn(subject, source) === true;
 }
 
 /** A file is read in parts. The later ones matter only if another request has changed that file in place. */

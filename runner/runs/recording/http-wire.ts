@@ -1,6 +1,7 @@
 /** Reads HTTP from what a recorded run sends, so that every client and server has its bodies in a report. A message always begins a write. */
 import type { ServerHttp2Stream } from 'node:http2';
 import { isSecretName } from '../../../reports/credentials.js';
+import { operationBegunBy, withOperation } from '../../../src/core/operations/request-operation.js';
 import { MASK } from '../../../src/core/secrets/known-secrets.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import { headOf } from '../../../src/sim/injection/step-labels.js';
@@ -148,7 +149,7 @@ export class HttpWire {
       const status = Number(finalStatusOf(response ?? ''));
       const received = parsed(response ?? '', 'RESPONSE', status >= 500 ? ERROR_BODY_MAX : BODY_MAX);
       const texts = {
-        request: `${method} ${path} ${sent.body}`.trim(),
+        request: `${withOperation(`${method} ${path}`, operationBegunBy(request)?.name)} ${sent.body}`.trim(),
         ...(response === undefined ? {} : { status, returned: received.body, result: `${status} ${received.body}`.trim() }),
       };
       const url = [`URL ${handled?.node}${path.split('?')[0]}`];

@@ -11,6 +11,7 @@ import { Attached } from '../../core/attached.js';
 import { describeEvent, type EventDescription } from '../../core/event-descriptions.js';
 import { type Handled, shownBody } from '../../simulation-api/simulation-events.js';
 import { symbolOf } from '../net/internals.js';
+import { namerOfRequest } from './operation-names.js';
 
 /** As the agents that Node makes for each process. */
 const AGENT_OPTIONS = { keepAlive: true, scheduling: 'lifo', timeout: 5_000 } as const;
@@ -67,16 +68,19 @@ export class RequestLog {
     this.#process = process;
   }
 
-  /** Returns the function that takes the answer. */
-  asks(to: string, body: string, isAwaited = (): boolean => true): (outcome: Outcome) => void {
+  /** Returns the function that takes the answer. @param nameOf the operation of the request, as far as it is known at that moment */
+  asks(to: string, body: string, isAwaited = (): boolean => true, nameOf?: () => string | undefined): (outcome: Outcome) => void {
     const request = ++this.#requests;
-    this.#emit({ type: 'request', to, request, body });
+    const first = nameOf?.();
+    this.#emit({ type: 'request', to, request, body, ...(first !== undefined && { operation: first }) });
     const report = this.#process.work?.requests({ to: to.replace(/:\d+$/, ''), level: 'request', isAwaited });
     return (outcome) => {
       if (outcome === 'upgraded') return report?.('served');
       report?.('answer' in outcome && !SERVER_ERROR.test(outcome.answer) ? 'served' : 'failed');
-      if ('answer' in outcome) this.#emit({ type: 'answer', from: to, request, body: outcome.answer });
-      else this.#emit({ type: 'request.failed', to, request, code: codeOf(outcome.failed) }, messageWithCause(outcome.failed));
+      const late = first === undefined ? nameOf?.() : undefined;
+      const named = late !== undefined && { operation: late };
+      if ('answer' in outcome) this.#emit({ type: 'answer', from: to, request, body: outcome.answer, ...named });
+      else this.#emit({ type: 'request.failed', to, request, code: codeOf(outcome.failed), ...named }, messageWithCause(outcome.failed));
     };
   }
 
@@ -102,7 +106,8 @@ function codeOf(error: unknown): string {
 
 /** Follows a request until its answer. */
 export function logged(log: RequestLog, request: http.ClientRequest): http.ClientRequest {
-  const settle = log.asks(String(request.getHeader('host') ?? request.host), `${request.method} ${request.path}`, () => !request.destroyed);
+  const to = String(request.getHeader('host') ?? request.host);
+  const settle = log.asks(to, `${request.method} ${request.path}`, () => !request.destroyed, namerOfRequest(request));
   request.prependOnceListener('response', (response: http.IncomingMessage) => {
     settle({ answer: `${response.statusCode ?? 0} ${response.statusMessage ?? ''}`.trim() });
     // Node discards an answer that nobody listens to.

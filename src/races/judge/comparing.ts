@@ -60,6 +60,8 @@ export interface Leniency {
   readonly hasAttempts?: boolean;
   /** `first` is the outcome of an interrupted request, and `state` should now be that of the requests `done`. */
   readonly interruption?: { readonly first: Outcome; readonly state: readonly Fact[]; readonly done: Done };
+  /** A periodic job was killed, and has run again. */
+  readonly isJobKilled?: boolean;
   /** Webhooks were repeated or delayed in `outcome`, and not in `serial`. */
   readonly delivery?: { readonly outcome: Outcome; readonly serial: Outcome; readonly isLate: boolean; readonly allowsDoubtful: boolean };
   /** The paths of ids that two competing starts may have used up. */

@@ -101,11 +101,16 @@ export class Judge implements SerialRuns {
   }
 
   /** Both states without the cells that may differ. */
-  excused(sides: Sides, leniency: Leniency): Sides & Match {
+  excused(whole: Sides, leniency: Leniency): Sides & Match {
+    const dropped = TOLERANCES.flatMap((tolerance) => tolerance.drops?.(whole, leniency, this.comparer) ?? []);
+    const left = new Set(dropped.flatMap(({ facts }) => facts));
+    const sides = left.size === 0 ? whole : { ...whole, own: whole.own.filter((fact) => !left.has(fact)) };
+    const excuses = dropped.flatMap((one) => one.excuses);
+
     const allowances = TOLERANCES.flatMap((tolerance) => tolerance.allows?.(sides.own, leniency, this) ?? []);
-    if (allowances.length === 0) return { ...sides, excuses: [] };
+    if (allowances.length === 0) return { ...sides, excuses };
     const excusing = new Excusing(allowances, this.comparer);
-    return { ...excusing.apply(sides), excuses: [...excusing.used].map(({ path, why }) => ({ what: path, why })) };
+    return { ...excusing.apply(sides), excuses: [...excuses, ...[...excusing.used].map(({ path, why }) => ({ what: path, why }))] };
   }
 
   #compare(own: readonly Fact[], serial: readonly Fact[], leniency: Leniency): Match | undefined {

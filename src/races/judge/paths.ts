@@ -1,5 +1,6 @@
 /** The leaves of facts, and the paths that name them. */
 import { groupedBy } from '../../core/grouped-by.js';
+import { withoutOperations } from '../../core/operations/request-operation.js';
 import { isObject } from '../../core/values.js';
 import type { JsonValue } from '../../simulation-api/sim.js';
 import type { Fact } from '../facts.js';
@@ -59,11 +60,11 @@ export { groupedBy };
 export const leavesByPath = (facts: readonly Fact[]): ReadonlyMap<string, readonly Leaf[]> =>
   groupedBy(leavesIn(facts), ({ path }) => path);
 
-/** Whether a pattern of `ignore` names a path, or something above it. */
+/** Whether a pattern of `ignore` names a path, or something above it. The route of a call names all its operations. */
 export function matcherOf(patterns: readonly string[]): (path: string) => boolean {
   const sources = patterns.map((pattern) => pattern.replace(/[.+?^${}()|[\]\\]/g, '\\$&').replaceAll('*', '.*'));
   const all = new RegExp(`^(?:${sources.join('|')})(?:$|[.[])`);
-  return (path) => patterns.length > 0 && all.test(path);
+  return (path) => patterns.length > 0 && (all.test(path) || all.test(withoutOperations(path)));
 }
 
 export const isWithin = (path: string, above: string): boolean =>

@@ -1,6 +1,6 @@
 /** How outcomes are compared. A path is a source with the fields below it, such as `users.settings.theme`. */
 import { z } from 'zod';
-import { NAMES } from '../habits.js';
+import { NAMES, POLLS } from '../habits.js';
 
 const GENERATED_NAMES = z.strictObject({
   /** Sources in which `#` also stands for any word of this length. */
@@ -57,6 +57,7 @@ export const RULES = z.strictObject({
   records: z.array(ALLOWANCE).readonly().optional(),
   /** Sources in which background work looks for jobs. */
   polled: NAMES.optional(),
+  polls: POLLS.optional(),
   /** With it, a file that is only appended to and never read is a log, unless it is listed here. */
   dataFiles: NAMES.optional(),
   caches: NAMES.optional(),

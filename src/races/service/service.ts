@@ -20,6 +20,7 @@ import type { Call } from '../stores/calls/calls.js';
 import { isToStore } from '../stores/lookup.js';
 import type { Store } from '../stores/store.js';
 import { TOLERANCES } from '../tolerances/index.js';
+import { withPollApart } from '../tolerances/polls.js';
 import type { Sent } from '../trial.js';
 import { AppFiles } from './app-files.js';
 import { contentOf, type Exchange, type Received, send } from './client.js';
@@ -272,7 +273,9 @@ export class Service {
     const files = this.#files.facts();
     const kept = files.filter(([source]) => excusesOf(source).length === 0);
     return {
-      facts: [...this.stores.flatMap((store) => store.facts()), ...kept, ...calls.facts],
+      facts: [...this.stores.flatMap((store) => store.facts()), ...kept, ...calls.facts].map((fact) =>
+        withPollApart(fact, tap.habits.polls),
+      ),
       excuses: [...calls.excuses, ...sourcesOf(files).flatMap(excusesOf)],
     };
   }

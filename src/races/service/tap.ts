@@ -5,8 +5,10 @@ import { changesStore, type Operation, type Protocol, type Reader } from '../../
 import { type Access, ANY, joined } from '../access.js';
 import type { Habits } from '../habits.js';
 import type { Message } from '../observation.js';
+import { factOf } from '../stores/calls/call-facts.js';
 import { type Call, callsIn, type Conversation } from '../stores/calls/calls.js';
 import { accessOfCall, callProtocol } from '../stores/calls/protocol.js';
+import { differsFromPolls } from '../tolerances/polls.js';
 import { isNamed, type MessageName } from '../trial.js';
 import { Callbacks } from './callbacks.js';
 import { type Done, Line } from './line.js';
@@ -297,8 +299,12 @@ export class Tap {
 
   #watch(process: RunningProcess, connection: TcpConnection, handler: TcpHandler): void {
     const host = connection.remote.node;
-    const peer: Peer = this.stores.get(host) ?? { protocol: callProtocol, accessOf: (operation) => accessOfCall(host, operation) };
-    const conversation: Conversation | undefined = this.stores.has(host) ? undefined : { peer: host, sent: [], received: [], earlier: 0 };
+    const { namesOperations } = this.habits;
+    const peer: Peer = this.stores.get(host) ?? {
+      protocol: () => callProtocol(host, namesOperations),
+      accessOf: (operation) => accessOfCall(host, operation),
+    };
+    const conversation = this.stores.has(host) ? undefined : { peer: host, sent: [], received: [], earlier: 0, namesOperations };
     if (conversation !== undefined) this.#conversations.push(conversation);
     const line = this.#lineOf(process, connection, handler);
     this.#lines = [...this.#lines.filter(({ isOpen }) => isOpen), line];
@@ -351,7 +357,8 @@ export class Tap {
       .map((one) => this.#follow(tapped, one))
       .map((one) => (isApp ? one : { ...one, signature: `${this.copies.get(node) ?? node}: ${one.signature}` }));
     for (const one of all) if (this.#isStrayWrite(one)) this.strayWrites.add(one.signature);
-    const operations = all.filter((one) => this.#isForeground(this.#sessionOf(tapped, one), one));
+    const isWork = all.length > 0 && this.#differsFromPolls(tapped, bytes);
+    const operations = isWork ? all : all.filter((one) => this.#isForeground(this.#sessionOf(tapped, one), one));
     if (operations.some(({ isStep }) => isStep)) {
       this.activeAtMs = this.nowMs();
       this.#unanswered.add(tapped);
@@ -399,6 +406,13 @@ export class Tap {
     const { background, occasional = [], rewritten = [] } = this.habits;
     if (!isWrite || this.openRequests > 0 || background.includes(signature)) return false;
     return !occasional.includes(signature) || rewritten.some((source) => writes.has(source));
+  }
+
+  /** Whether these bytes are a whole call to a route that is polled, with other content than the polls. */
+  #differsFromPolls({ conversation }: Tapped, bytes: Uint8Array): boolean {
+    const { polls } = this.habits;
+    if (polls === undefined || conversation === undefined) return false;
+    return callsIn({ ...conversation, sent: [bytes], received: [] }).some((call) => differsFromPolls(factOf(call), polls));
   }
 
   #isForeground(session: Session, { signature, isStep, transaction }: Operation): boolean {

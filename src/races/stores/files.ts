@@ -7,7 +7,7 @@ import type { JsonValue } from '../../simulation-api/sim.js';
 import type { Fact } from '../facts.js';
 import { fileSource, partsOf, structured } from '../sources.js';
 
-function contentOf(bytes: Uint8Array): unknown {
+export function contentOfBytes(bytes: Uint8Array): unknown {
   if (!isUtf8(bytes)) return createHash('sha256').update(bytes).digest('base64url');
   const text = Buffer.from(bytes).toString();
   const whole = structured(text);
@@ -18,6 +18,6 @@ export function fileFacts({ platform }: RunningProcess): readonly Fact[] {
   const files = (platform.disk as Session).device.tree.writtenFiles();
   return [...files].map(([path, bytes, isAppendOnly]) => {
     const parts = partsOf(path);
-    return [fileSource(path), { path: parts, content: contentOf(bytes) } as JsonValue, { name: Object.values(parts), isAppendOnly }];
+    return [fileSource(path), { path: parts, content: contentOfBytes(bytes) } as JsonValue, { name: Object.values(parts), isAppendOnly }];
   });
 }

@@ -1,6 +1,6 @@
 /** Finds the kind of store behind an operation or a source. */
 import type { Operation } from '../../wire/protocol.js';
-import { kindOf } from '../sources.js';
+import { isCall, kindOf } from '../sources.js';
 import { STORE_KINDS } from './index.js';
 import type { StoreKind } from './store.js';
 
@@ -15,6 +15,9 @@ export function storeKindOf(source: string): StoreKind | undefined {
   const matching = STORE_KINDS.filter(({ prefix }) => source.startsWith(prefix));
   return matching.toSorted((a, b) => b.prefix.length - a.prefix.length)[0];
 }
+
+/** Whether it has calls, or messages that wait for another system. */
+export const isOutgoing = (source: string): boolean => isCall(source) || storeKindOf(source)?.isOfMessages?.(source) === true;
 
 /** A store that names its counters like its sources goes before one that takes any string. */
 export function labelOfCounter(name: string): string {

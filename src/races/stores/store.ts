@@ -60,6 +60,8 @@ export interface StoreKind {
   readonly isKeyValue?: true;
   /** The edges of a batch that is atomic but keeps no transaction open on the server, such as MULTI. */
   edgeOf?(operation: Operation): Operation['transaction'];
+  /** Whether a source has messages to other systems, so that one too many is a repeated call. */
+  isOfMessages?(source: string): boolean;
   /** By the kind of finding, where the usual remedy does not fit this store. */
   readonly remedies: Readonly<Record<string, string>>;
   /** Whether an operation, as a report shows it, names this source. */

@@ -11,8 +11,10 @@ import { jobProgress } from './job-progress.js';
 import { logs } from './logs.js';
 import { order } from './order.js';
 import { passingStates } from './passing-states.js';
+import { polls } from './polls.js';
 import { randomValues } from './random-values.js';
 import { repeatedCalls } from './repeated-calls.js';
+import { repeatedMessages } from './repeated-messages.js';
 import { temporary } from './temporary.js';
 import { times } from './times.js';
 import type { Tolerance } from './tolerance.js';
@@ -28,6 +30,8 @@ export const TOLERANCES: readonly Tolerance[] = [
   caches,
   logs,
   ignored,
+  polls,
+  repeatedMessages,
   attempts,
   jobProgress,
   deliveries,

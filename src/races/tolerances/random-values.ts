@@ -5,13 +5,14 @@
  * Needed by: a service that stores a random `etag` as one row of a table of settings.
  * Must not hide: a lost update in the row `size` of the same table and column.
  */
-import { factsIn, sourcesOf } from '../facts.js';
+import { factsIn, isSent, sourcesOf } from '../facts.js';
 import { differingPaths, pathsInSeconds } from '../judge/changes.js';
 import type { Pair } from '../judge/comparing.js';
 import { markersBeside, markersOf, shapesOf } from '../judge/masked.js';
 import { groupedBy, type Leaf, leavesByPath, unique } from '../judge/paths.js';
 import type { Rules } from '../judge/rules.js';
 import type { Survey } from '../observation.js';
+import { pollsIn } from './polls.js';
 import type { Tolerance } from './tolerance.js';
 
 function byMarker(leaves: readonly Leaf[] = []): ReadonlyMap<string, readonly Leaf[]> {
@@ -54,7 +55,10 @@ export function restlessIn({ states: [first = [], second = [], third = []] }: Pi
     return beginsLate || (a.length < b.length && b.length < c.length);
   };
   const volatile = differingPaths(first, second).filter((path) => later.has(path));
-  return withVolatile({ volatile: [], names: [], ignored: sourcesOf(third).filter(isRestless) }, volatile, [first, third]);
+  const restless = sourcesOf(third).filter(isRestless);
+  const polls = pollsIn(third.filter((fact) => restless.includes(fact[0]) && isSent(fact)));
+  const ignored = restless.filter((source) => !polls.some((poll) => poll.source === source));
+  return withVolatile({ volatile: [], names: [], ignored, ...(polls.length > 0 && { polls }) }, volatile, [first, third]);
 }
 
 /** Returns the test for a cell that these rules call random. */

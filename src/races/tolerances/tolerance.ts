@@ -27,12 +27,19 @@ export interface Tolerance {
   skips?(rules: Rules): (fact: Fact, pattern: string) => boolean;
   /** Returns the test for parts of a fact whose value no comparison sees. */
   masks?(rules: Rules): (node: Leaf) => boolean;
+  /** Returns the facts of the trial's state that a comparison with this serial run leaves out. */
+  drops?(sides: Sides, leniency: Leniency, comparer: FactComparer): Dropped | undefined;
   /** Returns the cells of this state that may differ from those of a serial run. */
   allows?(state: readonly Fact[], leniency: Leniency, serials: SerialRuns): readonly Allowance[];
   /** Returns what it has hidden in two states that have compared as equal. */
   excuses?(sides: Sides, comparer: FactComparer): readonly Excuse[];
   /** Takes data out of a trial that has failed, and out of its serial runs. The trial is then assessed again. */
   narrows?(trial: Trial, observation: Observation, serials: SerialRuns): Narrowed | undefined;
+}
+
+export interface Dropped {
+  readonly facts: readonly Fact[];
+  readonly excuses: readonly Excuse[];
 }
 
 export interface Narrowed {

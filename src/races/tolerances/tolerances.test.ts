@@ -17,6 +17,7 @@ import { afterKill, afterRace, afterTwoDeliveries, NO_RULES, resultOf, type Seri
 import { TOLERANCES } from './index.js';
 import { roleOf } from './logs.js';
 import { rearranged } from './order.js';
+import { pollsIn } from './polls.js';
 import { temporary as temporaryFiles, transientOf } from './temporary.js';
 import type { Tolerance } from './tolerance.js';
 
@@ -45,6 +46,20 @@ function repeatedCalls(): Cases {
   const service = { after: (times: number) => (times === 0 ? [] : called(charge('a'))) };
   const retriedWith = (key: string): string => afterKill(service, called(charge('a')), called(charge('a'), charge(key)));
   return { needed: () => retriedWith('a'), bug: () => retriedWith('b') };
+}
+
+function polls(): Cases {
+  const events = (type: string, times: number): readonly Fact[] =>
+    called(...repeat(times, (at) => ({ ...TOKEN_CALL, path: '/events', body: JSON.stringify({ type, at }) })));
+  const service = { after: (times: number) => events('shipped', Math.min(1, times)), rules: { polls: pollsIn(events('alive', 9)) } };
+  const withShipped = (times: number): string => afterRace(service, [...events('alive', 3), ...events('shipped', times)]);
+  return { needed: () => withShipped(1), bug: () => withShipped(2) };
+}
+
+function repeatedMessages(): Cases {
+  const sent = (...orders: string[]): Fact[] => orders.map((order) => ['aws queue orders', { order }, { mayRepeat: true }]);
+  const service = { after: (times: number) => (times === 0 ? [] : sent('a')) };
+  return { needed: () => afterKill(service, sent('a'), sent('a', 'a')), bug: () => afterRace(service, sent('a', 'a')) };
 }
 
 function temporary(): Cases {
@@ -207,6 +222,8 @@ const CASES: Readonly<Record<string, () => Cases>> = {
   caches,
   logs,
   ignored,
+  polls,
+  'repeated-messages': repeatedMessages,
   attempts,
   'job-progress': jobProgress,
   deliveries,

@@ -106,7 +106,7 @@ export class Audit {
         machine,
         account: this.ledger.of(node),
         restart: hosts.policyOf(node),
-        isOutside: hosts.serviceKind(node) === 'outside',
+        isOutside: hosts.serviceKind(node) === 'outside' || hosts.isManaged(node),
         isStarted: hosts.hasStarted(node),
         isExiting: machine.process?.idle !== undefined && kernel.isIdle(machine.process),
         baseline,

@@ -10,7 +10,7 @@ import type { Network } from '../network/network.js';
 import type { Process } from '../kernel/process.js';
 import type { Overrun } from '../injection/shared-world.js';
 import { resume } from '../injection/world.js';
-import type { HostGroup, LinkChange, RestartPolicy, HostOptions, HostHandle, HostStart, Hosts } from '../../core/hosts.js';
+import type { HostGroup, LinkChange, RestartPolicy, HostOptions, StartOptions, HostHandle, HostStart, Hosts } from '../../core/hosts.js';
 import type { Deployer } from './deployer.js';
 
 export interface HostControlOptions {
@@ -65,6 +65,7 @@ export class HostControl implements Hosts {
   readonly #policies = new Map<NodeId, RestartPolicy>();
   readonly #started = new Map<NodeId, Machine>();
   readonly #outside = new Set<NodeId>();
+  readonly #managed = new Set<NodeId>();
   /** The machines that several hosts share, by the name of the first host. */
   readonly shared = new Map<NodeId, Hardware>();
   readonly #down = new Map<NodeId, (() => void)[]>();
@@ -89,7 +90,7 @@ export class HostControl implements Hosts {
     this.#options = options;
   }
 
-  start<T>(name: NodeId, program: HostStart<T>, options: HostOptions = {}): HostHandle<T> {
+  start<T>(name: NodeId, program: HostStart<T>, options: StartOptions = {}): HostHandle<T> {
     const { kernel, servers, machine: make, random } = this.#options;
     this.#checkName(name);
     if (typeof program !== 'function') throw new UsageError(`host '${name}' needs a function as its program, not ${typeof program}`);
@@ -108,6 +109,7 @@ export class HostControl implements Hosts {
     const machine = make(name, finishing(program), random, this.#sharedBy(name, options));
     this.supervise(name, options.restart ?? 'never');
     if (options.outside === true) this.#outside.add(name);
+    else if (options.isManaged === true) this.#managed.add(name);
     else servers.push(machine);
     this.#started.set(name, machine);
     if (options.machine !== undefined) {
@@ -247,6 +249,11 @@ export class HostControl implements Hosts {
   serviceKind(node: NodeId): 'outside' | 'unmarked' | undefined {
     if (this.#outside.size === 0) return 'unmarked';
     return this.#outside.has(node) ? 'outside' : undefined;
+  }
+
+  /** Whether it runs a service such as `aws()`, and is not marked as an outside service. */
+  isManaged(node: NodeId): boolean {
+    return this.#managed.has(node);
   }
 
   supervise(node: NodeId, policy: RestartPolicy): void {

@@ -1,4 +1,5 @@
 /** Names the operations of steps. Names leave out whatever differs between two runs of the same code: ids, counters and exact times. */
+import { NAMING_BYTES_MAX, operationBegunBy, withOperation } from '../../core/operations/request-operation.js';
 import type { Micros } from '../../core/ports.js';
 import type { StepOperation } from '../../core/steps.js';
 import { roughly } from '../../core/trace.js';
@@ -32,7 +33,9 @@ export function topicOfBytes(bytes: Uint8Array): string {
   const ofMongodb = MONGODB_COMMAND.exec(head)?.slice(1).filter(Boolean).join(' ');
   if (ofMongodb !== undefined) return withoutIds(ofMongodb);
   if (MYSQL_EXECUTION.test(head)) return 'execute';
-  return withoutIds((HTTP_REQUEST.exec(head) ?? SQL.exec(head) ?? MYSQL_STATEMENT.exec(head) ?? REDIS_COMMAND.exec(head))?.[1] ?? '');
+  const route = HTTP_REQUEST.exec(head)?.[1];
+  if (route !== undefined) return withOperation(withoutIds(route), operationBegunBy(headOf(bytes, NAMING_BYTES_MAX))?.name);
+  return withoutIds((SQL.exec(head) ?? MYSQL_STATEMENT.exec(head) ?? REDIS_COMMAND.exec(head))?.[1] ?? '');
 }
 
 /** Replaces each word that has a digit by `#`. */

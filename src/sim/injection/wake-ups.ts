@@ -12,6 +12,7 @@ const SEAM_OF: Readonly<Record<Use, Seam>> = {
   connections: 'connection',
   postgres: 'sql',
   redis: 'redis',
+  aws: 'aws',
 };
 
 /** What a host has for itself. A fault of such a device waits for a host that uses it. */
@@ -60,7 +61,13 @@ export class WakeUps {
       if (event.carrier === 'datagram') this.learn(event.from, 'datagrams');
     } else if (event.seam === 'connection') this.learn(event.from, 'connections');
     else if (event.seam === 'sql') this.learn(event.node, 'postgres');
-    else if (event.seam === 'disk' || event.seam === 'database' || event.seam === 'service' || event.seam === 'redis')
+    else if (
+      event.seam === 'disk' ||
+      event.seam === 'database' ||
+      event.seam === 'service' ||
+      event.seam === 'redis' ||
+      event.seam === 'aws'
+    )
       this.learn(event.node, event.seam);
   }
 

@@ -10,12 +10,17 @@ export class HostNames implements Names {
   readonly #nodes: NodeId[] = [];
   /** The machine of each host that is not the first on it. */
   readonly #guests = new Map<NodeId, NodeId>();
+  readonly #aliases = new Map<NodeId, (name: string) => boolean>();
   readonly #missed = new Set<string>();
 
   /** Machines get their addresses in the order in which they are added. */
   add(node: NodeId, machine: NodeId): void {
     if (node === machine) this.#nodes.push(node);
     else this.#guests.set(node.toLowerCase(), machine);
+  }
+
+  addAliases(node: NodeId, isAlias: (name: string) => boolean): void {
+    this.#aliases.set(node, isAlias);
   }
 
   addressOf(node: NodeId): string {
@@ -25,7 +30,8 @@ export class HostNames implements Names {
 
   find(nameOrAddress: string): NodeId | undefined {
     const wanted = nameOrAddress.toLowerCase().replace(/\.$/, '');
-    return this.#nodes.find((node) => node.toLowerCase() === wanted || this.addressOf(node) === wanted) ?? this.#guests.get(wanted);
+    const named = this.#nodes.find((node) => node.toLowerCase() === wanted || this.addressOf(node) === wanted) ?? this.#guests.get(wanted);
+    return named ?? this.#aliases.entries().find(([, isAlias]) => isAlias(wanted))?.[0];
   }
 
   missed(nameOrAddress: string): void {

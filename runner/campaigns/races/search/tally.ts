@@ -4,6 +4,7 @@ import type { Caveat } from '../../../../src/core/run.js';
 import { groupedBy } from '../../../../src/races/judge/paths.js';
 import { recordsOf, type Rules } from '../../../../src/races/judge/rules.js';
 import { kindOf } from '../../../../src/races/sources.js';
+import { pollSource } from '../../../../src/races/tolerances/polls.js';
 import { labelOfCounter } from '../../../../src/races/stores/lookup.js';
 import { OPTIONAL_KINDS } from '../../../../src/races/trials/lookup.js';
 import { EVERY_REQUEST } from '../running/app-memory.js';
@@ -28,11 +29,12 @@ const firstOfEach = <T>(all: readonly T[], keyOf: (one: T) => string): readonly 
   [...groupedBy(all, keyOf).values()].flatMap((same) => same.slice(0, 1));
 
 function notComparedIn({ profiles, habits, skipped }: Study, rules: Rules, unmatched: readonly string[]): readonly string[] {
-  const { volatile, names, ignored, times } = rules;
+  const { volatile, names, ignored, times, polls = [] } = rules;
   const messages = profiles.flatMap(({ result }) => result.messages);
   const records = recordsOf(rules).map(({ path }) => path.replace(/\.(?:value|expires)$/, ''));
   const all = [
     ...ignored.filter((path) => !unmatched.includes(path)),
+    ...polls.map(({ source }) => pollSource(source)),
     ...skipped.map(({ what }) => what),
     ...messages.filter(({ leavesNoState }) => leavesNoState === true).map(({ text }) => text),
     ...habits.counters.map(labelOfCounter),

@@ -123,6 +123,8 @@ export async function surveyOf(lane: Lane, only: readonly string[]): Promise<Sur
   const idle = await warmedUp(studying);
   const { survey } = idle;
   studying.learn({ ...backgroundOf(survey, idle.steps), isBeforeSurvey: false, hasSetup: survey.options.hasSetup });
+  const { polls } = idle.comparer.rules;
+  if (polls !== undefined) studying.learn({ polls });
   return { idle, habits: studying.habits, groups: groupsOf(survey, only), isPartial: only.length > 0 };
 }
 

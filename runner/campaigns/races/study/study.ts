@@ -45,6 +45,7 @@ import { lateWorkId } from './late-work.js';
 import { hasSeveralCommits, runsWithoutWork } from './rejections.js';
 import { withScheduledCells } from './scheduled.js';
 import { type Alone, hasEarlier, type Idle, Studying } from './studying.js';
+import { uncomparedOf } from './uncompared.js';
 
 /** Runs of each request twice in turn, from which generated values are learned at first. */
 const FIRST_SAMPLES = 3;
@@ -214,7 +215,11 @@ function profilesOf(
 }
 
 /** Finds the requests that change nothing that is compared. */
-function effectsOfWriters(all: readonly Studied[], { caveats }: Basics, comparer: Comparer): Pick<Study, 'caveats' | 'writers'> {
+function effectsOfWriters(
+  all: readonly Studied[],
+  { caveats, habits, idle }: Basics,
+  comparer: Comparer,
+): Pick<Study, 'caveats' | 'writers'> {
   const writing = all.filter(({ request }) => !request.isQuery);
   const isLate = ({ request }: Alone): boolean => caveats.some(({ id }) => id === lateWorkId(request.name));
   const ineffective = writing.filter(
@@ -224,7 +229,7 @@ function effectsOfWriters(all: readonly Studied[], { caveats }: Basics, comparer
   const respondsAlike = ({ inTurn, again }: Studied): boolean =>
     inTurn[0]?.status === again.status && comparer.differing(responseFacts(inTurn.slice(0, 1)), responseFacts([again])).length === 0;
   return {
-    caveats: [...caveats, ...ineffective.map(withoutEffect)],
+    caveats: [...caveats, ...ineffective.map(withoutEffect), ...all.flatMap((one) => uncomparedOf(one, habits, idle))],
     writers: writing.map((one) => ({ name: one.request.name, isVisible: !ineffective.includes(one) || !respondsAlike(one) })),
   };
 }

@@ -34,6 +34,7 @@ const REASON_LINES_MAX = 10;
 
 export const FIRST_HABITS: Habits = {
   background: [],
+  namesOperations: true,
   isBeforeSurvey: true,
   settleMs: SETTLE_MS,
   allowsPrompt: true,

@@ -1,4 +1,5 @@
 /** Calls that change something elsewhere, as facts. */
+import { requestOperationOf } from '../../../core/operations/request-operation.js';
 import type { JsonValue } from '../../../simulation-api/sim.js';
 import { isReadMethod } from '../../../wire/http.js';
 import { type Excuse, type Fact, sourcesOf } from '../../facts.js';
@@ -11,12 +12,7 @@ import { type Call, contentOfCall, credentialsOf, sourceOfCall } from './calls.j
 
 const REPLY_LENGTH_MAX = 1_000;
 
-export function isGraphQlQuery(body: unknown): boolean {
-  const { query } = (body ?? {}) as { readonly query?: unknown };
-  return typeof query === 'string' && /^\s*(?:query\b[^{]*)?\{/.test(query) && !/\bmutation\b/.test(query);
-}
-
-function factOf(call: Call): Fact {
+export function factOf(call: Call): Fact {
   const path = partsOf(call.path);
   return [sourceOfCall(call), { path, body: contentOfCall(call) } as JsonValue, { name: Object.values(path) }];
 }
@@ -38,7 +34,7 @@ function spentIn(calls: readonly Call[]): readonly string[] {
 }
 
 export function callFacts(calls: readonly Call[]): CallFacts {
-  const writing = calls.filter((call) => !isReadMethod(call.method) && !isGraphQlQuery(structured(call.body)));
+  const writing = calls.filter((call) => !isReadMethod(call.method) && requestOperationOf(call)?.isRead !== true);
   const omitted = TOLERANCES.map((tolerance) => tolerance.omitsCalls?.(writing, calls) ?? []);
   const excuses = writing.map((_call, at) => omitted.map((ofTolerance) => ofTolerance[at]).find((excuse) => excuse !== undefined));
   return {

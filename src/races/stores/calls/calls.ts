@@ -1,7 +1,8 @@
 /** The complete HTTP requests and mails among the bytes of a connection. */
+import { requestOperationOf } from '../../../core/operations/request-operation.js';
 import { type HttpMessage, httpMessagesIn } from '../../../wire/http.js';
 import { decoded } from '../../bodies.js';
-import { callSource, structured } from '../../sources.js';
+import { callRoute, callSource, structured } from '../../sources.js';
 import { type Mail, mailsIn } from './mail.js';
 import { SMTP } from './protocol.js';
 
@@ -11,6 +12,8 @@ export interface Conversation {
   readonly received: Uint8Array[];
   /** How many of its calls precede the trial. */
   earlier: number;
+  /** As in `Habits`. */
+  readonly namesOperations?: boolean | undefined;
 }
 
 export interface Call {
@@ -19,15 +22,18 @@ export interface Call {
   readonly path: string;
   readonly headers: ReadonlyMap<string, string>;
   readonly body: string;
+  /** Its name in AWS, GraphQL or JSON-RPC. */
+  readonly operation?: string | undefined;
   /** The body of its response, if one has come. */
   readonly reply?: string | undefined;
   readonly status?: number | undefined;
 }
 
 /** Providers take a key as a header, under a name of their own, or as a field of the body. */
-export const IDEMPOTENCY_FIELD = /idempoten(?:cy|ce)[_-]?(?:key|token)$|^paypal-request-id$/i;
+export const IDEMPOTENCY_FIELD =
+  /idempoten(?:cy|ce)[_-]?(?:key|token)$|^(?:paypal-request-id|MessageDeduplicationId|Client(?:Request)?Token)$/i;
 
-export const sourceOfCall = ({ method, peer, path }: Call): string => callSource(method, peer, path);
+export const sourceOfCall = ({ method, peer, path, operation }: Call): string => callSource(callRoute(method, peer, path, operation));
 
 export const contentOfCall = ({ body, headers }: Call): unknown => structured(body, headers.get('content-type'));
 
@@ -44,13 +50,14 @@ function mailCall(peer: string, { messageId, ...content }: Mail): Call {
   return { peer, method: SMTP, path: '', headers: new Map([['idempotency-key', messageId]]), body: JSON.stringify(content) };
 }
 
-export function callsIn({ peer, sent, received }: Conversation): readonly Call[] {
+export function callsIn({ peer, sent, received, namesOperations }: Conversation): readonly Call[] {
   const bytes = Buffer.concat(sent);
   const requests = httpMessagesIn(bytes, 'REQUEST').filter(({ isComplete }) => isComplete);
   const responses = httpMessagesIn(Buffer.concat(received), 'RESPONSE');
   const replies = responses.filter(({ status }) => status >= 200).map((one) => ({ reply: textOf(one), status: one.status }));
+  const calls = requests.map((request, at): Call => ({ ...request, peer, body: textOf(request), ...replies[at] }));
   return [
     ...mailsIn(bytes).map((mail) => mailCall(peer, mail)),
-    ...requests.map((request, at) => ({ ...request, peer, body: textOf(request), ...replies[at] })),
+    ...(namesOperations === true ? calls.map((call) => ({ ...call, operation: requestOperationOf(call)?.name })) : calls),
   ];
 }

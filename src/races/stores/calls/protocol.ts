@@ -1,4 +1,5 @@
 /** What the app sends to a host that is no store. The first write shows the protocol. */
+import { NAMING_BYTES_MAX, operationBegunBy } from '../../../core/operations/request-operation.js';
 import { isReadMethod, requestLineOf } from '../../../wire/http.js';
 import type { Operation, Protocol, Reader } from '../../../wire/protocol.js';
 import type { Access } from '../../access.js';
@@ -14,10 +15,12 @@ function callOf(text: string, isWrite: boolean): Operation {
 
 const firstLineOf = (bytes: Buffer): string => bytes.toString('latin1', 0, bytes.indexOf('\n') + 1);
 
-const httpProtocol: Protocol = (peer) => ({
+const httpProtocol = (peer: string, namesOperations: boolean): Reader => ({
   sent(bytes) {
     const line = requestLineOf(firstLineOf(bytes));
-    return line === undefined ? [] : [callOf(callRoute(line.method, peer, line.path), !isReadMethod(line.method))];
+    if (line === undefined) return [];
+    const operation = namesOperations ? operationBegunBy(bytes.toString('latin1', 0, NAMING_BYTES_MAX)) : undefined;
+    return [callOf(callRoute(line.method, peer, line.path, operation?.name), !isReadMethod(line.method) && operation?.isRead !== true)];
   },
 });
 
@@ -49,21 +52,22 @@ const unknownProtocol: Protocol = (peer) => {
   };
 };
 
-function protocolOf(start: string): Protocol {
-  if (requestLineOf(start) !== undefined) return httpProtocol;
-  return SMTP_GREETING.test(start) ? smtpProtocol : unknownProtocol;
+function readerOf(start: string, peer: string, namesOperations: boolean): Reader {
+  if (requestLineOf(start) !== undefined) return httpProtocol(peer, namesOperations);
+  return SMTP_GREETING.test(start) ? smtpProtocol(peer) : unknownProtocol(peer);
 }
 
-export const callProtocol: Protocol = (peer) => {
+/** @param namesOperations as in `Habits` */
+export function callProtocol(peer: string, namesOperations = false): Reader {
   let reader: Reader | undefined;
   return {
     sent(bytes) {
-      reader ??= protocolOf(bytes.toString('latin1'))(peer);
+      reader ??= readerOf(bytes.toString('latin1'), peer, namesOperations);
       return reader.sent(bytes);
     },
     received: (bytes) => reader?.received?.(bytes) === true,
   };
-};
+}
 
 /** Any two calls to one host may conflict. */
 export function accessOfCall(peer: string, { isWrite }: Operation): Access {

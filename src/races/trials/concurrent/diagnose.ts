@@ -4,7 +4,8 @@ import { factsIn } from '../../facts.js';
 import { isConflict, isRejected } from '../../judge/statuses.js';
 import type { Message, Outcome } from '../../observation.js';
 import { isWriter, type Profile } from '../../profile.js';
-import { isCall, isKept, isRead, kindOf } from '../../sources.js';
+import { isKept, isRead, kindOf } from '../../sources.js';
+import { isOutgoing } from '../../stores/lookup.js';
 import { isNamed, type Trial } from '../../trial.js';
 import type { Diagnosis, Objection } from '../planned-trial.js';
 import { FOR_NO_RESPONSE, FOR_OUTSIDE_WRITE, FOR_REPEATED_CALL, lacksTransaction, remedyInStore, storesOf } from '../remedies.js';
@@ -104,7 +105,7 @@ const isCheck = (message: Message): boolean =>
 
 /** The kind if the gap is in `held`, which has sent `earlier` before `other` writes. `race` if it has read nothing that matters. */
 function kindOfGap(held: Profile, earlier: readonly Message[], other: Profile, { sources, grown, hasMoreSuccesses }: Evidence): Kind {
-  if (grown.some(isCall)) return 'repeated call';
+  if (grown.some(isOutgoing)) return 'repeated call';
   if (sources.length > 0 && !sources.some((source) => kindOf(source) === 'stored')) {
     const mayCache = held.usesCacheInMemory || held.touches.some(({ keys }) => keys.length > 0);
     return sources.every(isRead) && mayCache ? 'stale cache' : 'race in the app';

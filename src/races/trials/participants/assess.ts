@@ -78,7 +78,11 @@ function problemOfCalls({ state }: Observation, judge: Judge): Problem | undefin
 
 function assessKilled({ unread = [] }: Job, outcome: Observation, judge: Judge): Assessment {
   const matchWithout = (sources: readonly string[]): Assessment | undefined =>
-    judge.findMatch([], outcome.state, { hasAttempts: true, isLeftOut: (source) => isCall(source) || sources.includes(source) });
+    judge.findMatch([], outcome.state, {
+      hasAttempts: true,
+      isJobKilled: true,
+      isLeftOut: (source) => isCall(source) || sources.includes(source),
+    });
   const match = matchWithout([]);
   const ofCalls = problemOfCalls(outcome, judge);
   const ofData = matchWithout(unread) === undefined ? JOB_PROBLEMS.halfDone : JOB_PROBLEMS.unreadEntry;

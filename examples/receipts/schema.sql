@@ -1,0 +1,1 @@
+create table expenses (id text primary key, cents int not null);

@@ -1,0 +1,16 @@
+/** SQS keeps copies of a message on several servers. One that misses the deletion delivers its copy again, with the same id. */
+import { judging } from '../../src/core/fault.js';
+import { amount, happens, LASTING_EPISODE, parameters, rate } from '../parameters.js';
+
+export const awsDuplicateMessage = judging('aws', {
+  id: 'service/aws-duplicate-message',
+  summary: 'A standard queue of SQS delivers a message twice',
+  needs: ['aws'],
+  effects: ['duplicate'],
+  core: false,
+  ...parameters({ rate: rate(200, 1000), micros: amount(1_000, 10_000_000) }, LASTING_EPISODE),
+  judge: (event, params, random) =>
+    event.operation === 'deliver' && happens(params.rate, random)
+      ? { kind: 'duplicate', micros: random.between(0, params.micros) }
+      : undefined,
+});

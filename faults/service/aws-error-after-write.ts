@@ -1,0 +1,13 @@
+/** After a status of 500, a client cannot know whether its write has happened. The SDK repeats it, which sends a message twice. */
+import { judging } from '../../src/core/fault.js';
+import { happens, LONG_EPISODE, parameters, rate } from '../parameters.js';
+
+export const awsErrorAfterWrite = judging('aws', {
+  id: 'service/aws-error-after-write',
+  summary: 'S3, SQS and SNS respond with 500 after a write has taken effect',
+  needs: ['aws'],
+  effects: ['service-error'],
+  core: false,
+  ...parameters({ rate: rate(100, 1000) }, LONG_EPISODE),
+  judge: (event, params, random) => (event.operation === 'written' && happens(params.rate, random) ? { kind: 'fail' } : undefined),
+});

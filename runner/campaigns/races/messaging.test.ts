@@ -1,0 +1,57 @@
+/** Services that poll a host to which their requests also send, and services on `aws()`. */
+// @module-tag slow
+// @without-recorded-runs
+import { expect, test } from 'vitest';
+import { fullOnly } from '../../../src/fixtures/effort.js';
+import { aws } from '../../../src/servers/aws/server.js';
+import { searchHere } from './fixtures/search.js';
+
+const app = './fixtures/messaging.js';
+const fake = { program: app, env: { SERVICE: 'provider' }, outside: true };
+const cloud = () => aws({ buckets: ['files'], queues: ['jobs', 'orders'] });
+
+async function search(kind: string, env: Record<string, string>, hosts: object, more = {}) {
+  const definition = { app, hosts, env, requests: { act: ['POST', '/'] }, instances: 1, ...more };
+  const { findings, caveats } = await searchHere(definition, import.meta.filename, kind);
+  return [...findings.map(({ level, exactId }) => `${level} ${exactId}`), ...caveats.map(({ id }) => id)];
+}
+
+test.each([
+  ['operations of AWS', () => fake, 'call POST aws/ (SendMessage)'],
+  ['a protocol of its own', () => fake, 'call POST aws/events'],
+  ...fullOnly(['GraphQL mutations', () => fake, 'call POST aws/graphql (ship)'], ['operations of AWS', cloud, 'aws queue orders']),
+])('with %s, polling does not hide a message that is sent twice (%#)', async (SERVICE, host, source) => {
+  expect(await search('concurrent', { SERVICE, BUG: '1' }, { aws: host() })).toEqual([`error repeated-call/act@${source}`]);
+  expect(await search('concurrent', { SERVICE }, { aws: host() })).toEqual([]);
+});
+
+test.each([
+  ['calls like its polls', 'call POST aws/sync'],
+  ['a buffer', 'call POST aws/batch'],
+  ['plain TCP', 'data to aws'],
+])('a service with %s cannot be compared, unless it ignores %s', async (SERVICE, what) => {
+  expect(await search('none', { SERVICE }, { aws: fake })).toContain(`races/uncompared/${what}`);
+  expect(await search('none', { SERVICE }, { aws: fake }, { ignore: [what] })).not.toContain(`races/uncompared/${what}`);
+});
+
+test('the route of a call ignores all its operations', { tags: 'full' }, async () => {
+  const found = await search(
+    'concurrent',
+    { SERVICE: 'GraphQL mutations', BUG: '1' },
+    { aws: fake },
+    { ignore: ['call POST aws/graphql'] },
+  );
+  expect(found).toEqual([]);
+});
+
+test('an object that a kill leaves behind is an error, unless the retry takes it up', { tags: 'full' }, async () => {
+  expect(await search('kill', { SERVICE: 'upload', BUG: '1' }, { aws: cloud() })).toEqual([expect.stringMatching(/^error partial-write/)]);
+  expect(await search('kill', { SERVICE: 'upload' }, { aws: cloud() })).toEqual([expect.stringMatching(/^warning half-done-until/)]);
+});
+
+test('a consumer must cope with a message that comes again after a kill', async () => {
+  const searchWith = (BUG: string) =>
+    search('kill', { SERVICE: 'top-up' }, { aws: cloud(), worker: { program: app, env: { SERVICE: 'consumer', BUG }, instances: 1 } });
+  expect(await searchWith('1')).toEqual([expect.stringMatching(/^error unsafe-recovery/)]);
+  expect(await searchWith('')).toEqual([]);
+});

@@ -1,0 +1,137 @@
+/** Stands between the clients and fauxqs: it gives each request one form, refuses what is not supported, and applies the faults. */
+import type http from 'node:http';
+import { buffer } from 'node:stream/consumers';
+import { Attached } from '../../core/attached.js';
+import type { RunningProcess } from '../../core/environment.js';
+import type { HttpRequest } from '../../core/operations/request.js';
+import type { Account } from './account.js';
+import { Deliveries, type ReceiveInput } from './deliveries.js';
+import { type AwsError, EXPIRED, type ErrorResponse, internalError, responseOf, throttled } from './errors.js';
+import { type App, type AppReply, type AppRequest, fauxqs } from './fauxqs.js';
+import { nameIn } from './options.js';
+import { type AwsRequest, awsRequestOf, serviceOf } from './request.js';
+import { fixedResponseTo, hasExpired, remedyFor, unsupportedIn } from './support.js';
+
+interface Exchange {
+  /** As the client has sent it. */
+  readonly sent: HttpRequest;
+  /** Once its body has come. */
+  readonly asked?: AwsRequest;
+}
+
+const NOT_JSON: AwsError = { status: 400, code: 'SerializationException', message: 'The body is not a JSON object' };
+
+function sentIn({ method = '', url = '', headers }: http.IncomingMessage): HttpRequest {
+  return { method, path: url, headers: new Map(Object.entries(headers).map(([name, value]) => [name, String(value)])), body: '' };
+}
+
+function objectIn(json: string): object | undefined {
+  try {
+    return Object(JSON.parse(json)) as object;
+  } catch {
+    return undefined;
+  }
+}
+
+const errorFor = (error: AwsError, sent: HttpRequest): ErrorResponse =>
+  responseOf(error, serviceOf(sent), sent.headers.has('x-amz-target'));
+
+export class Front {
+  readonly #account: Account;
+  readonly #process: RunningProcess;
+  readonly #app: App;
+  readonly #deliveries: Deliveries;
+  readonly #exchanges = new Attached<http.IncomingMessage, Exchange>();
+
+  constructor(account: Account, process: RunningProcess) {
+    this.#account = account;
+    this.#process = process;
+    this.#deliveries = new Deliveries(account, process);
+    this.#app = fauxqs().buildApp({ logger: false, defaultRegion: account.region, stores: account.stores });
+    // Those of fauxqs limit the size of an object, and parse one that looks like a request of SQS or SNS.
+    this.#app.removeAllContentTypeParsers();
+    this.#app.addContentTypeParser('*', async (_request, body) => buffer(body));
+    this.#app.addHook('preHandler', async (request, reply) => this.#beforeHandler(request, reply));
+    this.#app.addHook('onSend', async (request, reply, payload) => this.#beforeResponse(request, reply, payload));
+  }
+
+  async ready(): Promise<void> {
+    await this.#app.ready();
+  }
+
+  /** fauxqs gets the bucket in the path, and nothing that names another host or region. */
+  handle(request: http.IncomingMessage, response: http.ServerResponse): void {
+    const sent = sentIn(request);
+    this.#exchanges.set(request, { sent });
+    const { service, resource, key } = awsRequestOf(sent, this.#account.host);
+    request.url = service === 's3' ? `/${resource}${key && `/${key}`}${/\?.*/s.exec(sent.path)?.[0] ?? ''}` : '/';
+    // It takes what precedes a dot for a bucket, and puts the host into the URLs of queues.
+    request.headers.host = service === 's3' ? this.#account.host.replaceAll('.', '-') : this.#account.host;
+    delete request.headers.authorization;
+    this.#app.routing(request, response);
+  }
+
+  async #beforeHandler(request: AppRequest, reply: AppReply): Promise<AppReply | undefined> {
+    const { sent: head } = this.#exchanges.get(request.raw) as Exchange; // `handle` has set it
+    const sent = serviceOf(head) === 's3' ? head : { ...head, body: (request.body as Buffer | undefined)?.toString() ?? '' };
+    const asked = awsRequestOf(sent, this.#account.host);
+    const fail = (error: AwsError): AppReply => {
+      const { status, headers, body } = errorFor(error, sent);
+      return reply.status(status).headers(headers).send(body);
+    };
+    if (!this.#process.step('operation', asked.name)) return reply;
+    const fixed = fixedResponseTo(asked, this.#account.region);
+    if (fixed !== undefined) return reply.send(fixed);
+    const unsupported = unsupportedIn(asked, sent);
+    if (unsupported !== undefined) return fail(this.#refusalOf(unsupported, asked));
+    if (hasExpired(sent)) return fail(EXPIRED);
+    if (this.#isFailed('request', asked)) return fail(throttled(asked.service));
+
+    this.#exchanges.set(request.raw, { sent, asked });
+    if (asked.service === 's3') return undefined;
+    request.body = asked.service === 'sqs' ? objectIn(sent.body) : this.#fieldsIn(sent.body);
+    if (request.body === undefined) return fail(NOT_JSON);
+    const hasLeft =
+      asked.name === 'ReceiveMessage' && !(await this.#deliveries.untilReady(request.body as ReceiveInput, request.raw.socket));
+    return hasLeft ? reply.send('') : undefined;
+  }
+
+  #beforeResponse(request: AppRequest, reply: AppReply, payload: unknown): unknown {
+    const { sent, asked } = this.#exchanges.get(request.raw) as Exchange; // `handle` has set it
+    if (asked === undefined) return payload;
+    const replaced = (error: AwsError): string => {
+      const { status, headers, body } = errorFor(error, sent);
+      reply.status(status).headers(headers);
+      return body;
+    };
+    if (reply.statusCode >= 400) {
+      const isUnknown = typeof payload === 'string' && payload.includes('Unknown action: ');
+      return isUnknown ? replaced(this.#refusalOf(`${asked.name} of ${asked.service.toUpperCase()}`, asked)) : payload;
+    }
+    // A message that was received may have moved to another queue, or be due earlier than the others.
+    if (!asked.isRead || asked.name === 'ReceiveMessage') this.#account.changed();
+    return !asked.isRead && this.#isFailed('written', asked) ? replaced(internalError(asked.service)) : payload;
+  }
+
+  #fieldsIn(form: string): object {
+    const fields = Object.fromEntries(new URLSearchParams(form));
+    const topic = fields['TopicArn'];
+    return topic === undefined ? fields : { ...fields, TopicArn: this.#account.arnOf('sns', nameIn(topic)) };
+  }
+
+  #isFailed(moment: 'request' | 'written', { name }: AwsRequest): boolean {
+    if (this.#process.judgeAws(moment) === undefined) return false;
+    const outcome = moment === 'request' ? 'throttled' : 'done, but fails with 500';
+    this.#process.platform.tracer.emit({ type: 'service', service: this.#account.host, operation: name, outcome });
+    return true;
+  }
+
+  #refusalOf(what: string, asked: AwsRequest): AwsError {
+    const message = `aws() cannot simulate ${what}; ${remedyFor(asked)}`;
+    this.#process.caveat({
+      id: `refused/aws/${what}`,
+      text: `A program used ${what}, which aws() cannot simulate, and got an error. If it needs that: ${remedyFor(asked)}.`,
+    });
+    return { status: 400, code: 'NotImplemented', message };
+  }
+}
