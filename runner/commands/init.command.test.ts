@@ -32,6 +32,14 @@ test('writes a simulation that runs, and keeps what is there', () => {
   expect(readFileSync(join(folder, 'sim/counter.test.ts'), 'utf8')).toBe('mine');
 });
 
+test('writes no samples and no step for Vitest if the project has a simulation', () => {
+  writeFileSync(join(folder, 'package.json'), '{}');
+  writeFileSync(join(folder, 'shop.sim.js'), '');
+  const { stdout } = kelpie('init');
+  expect(stdout).toContain('storm --seeds 20');
+  expect(stdout + readFileSync(join(folder, '.github/workflows/simulation.yml'), 'utf8')).not.toMatch(/vitest|counter/);
+});
+
 test('writes a workload that passes, and checks every node', () => {
   writeFileSync(join(folder, 'package.json'), '{}');
   expect(kelpie('init', '--workload').stdout).toMatch(/written {2}sim\/store\.sim\.ts/);

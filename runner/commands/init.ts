@@ -10,9 +10,9 @@ import { UsageError } from '../../src/core/usage-error.js';
 import type { Command, Help } from './command.js';
 import { flagWords, pathWord, shellCommand, toolCommand } from '../../reports/shell-command.js';
 import { CONFIG_NAMES } from '../cases/config-file.js';
+import { simulationFilesLike } from '../cases/simulation-files.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
 import { findProgram, installationOf, type ServerBinary } from '../../src/servers/lockstep/programs.js';
-import { INSTALL } from '../../src/servers/postgres/binary/builds.js';
 import { once } from './flags.js';
 import { missingText, type Source } from '../init/missing.js';
 import { CALLS_TEST } from '../init/calls-draft.js';
@@ -202,7 +202,7 @@ async function initRecorded(directory: string, entry: string, tests: string, isS
  */
 async function initRaces(
   directory: string,
-  { path, text, needsPglite, binaries }: FirstRaces,
+  { path, text, servers, binaries }: FirstRaces,
   job: Job,
   next: string,
   mode?: number,
@@ -221,22 +221,35 @@ async function initRaces(
   const preparation = preparationOf(directory, job, workflow.path, []);
   const commands = [
     ...preparation.commands,
-    ...(needsPglite && installed['@electric-sql/pglite'] === undefined ? [INSTALL] : []),
+    ...servers.flatMap(({ peer }) => (peer === undefined || installed[peer.name] !== undefined ? [] : [peer.install])),
     ...(await Promise.all(binaries.map(installCommands))).flat(),
     toolCommand('races', `./${path}`),
   ];
   return `${lines.join('')}${advice}${preparation.missing}\n${next}:\n${indented(commands)}`;
 }
 
+/** Whether it has one besides those that `init` writes. */
+function hasOwnSimulation(project: string): boolean {
+  const samples = [...SIMULATION_FILES, ...WORKLOAD_FILES].map(([path]) => join(project, path));
+  return simulationFilesLike('**', project).some((path) => !samples.includes(path));
+}
+
+function trialsOf(isWorkload: boolean, hasSamples: boolean): readonly string[] {
+  if (hasSamples) return [toolCommand('run', '--scenario', './sim/counter.sim.ts'), 'npx vitest run sim'];
+  return [toolCommand('storm', ...(isWorkload ? ['--scenario', `./${WORKLOAD_PATH}`] : []), '--seeds', '20')];
+}
+
 function init(folder: string, isWorkload: boolean): string {
   const installed = packagesOf(folder);
   const project = resolve(folder);
-  const job = stormJob(serverBinaries(servicePackages(project)), !isWorkload);
+  const hasSamples = !isWorkload && !hasOwnSimulation(project);
+  const job = stormJob(serverBinaries(servicePackages(project)), hasSamples);
   const workflow = workflowOf(project, repositoryOf(project), job);
   const files = [
-    ...(isWorkload ? WORKLOAD_FILES : SIMULATION_FILES),
+    ...(isWorkload ? WORKLOAD_FILES : []),
+    ...(hasSamples ? SIMULATION_FILES : []),
     [CONFIG_NAMES.find((name) => existsSync(join(folder, name))) ?? 'kelpie-dst.config.ts', CONFIG, 'tells the commands what to run'],
-    [relative(project, workflow.path), workflow.text, '1000 fixed seeds for every commit, and new ones every night'],
+    [relative(project, workflow.path), workflow.text, 'ten minutes of fixed seeds for every commit, and new ones every night'],
   ] as const;
   const width = Math.max(...files.map(([path]) => path.length));
   const lines = files.map(([path, text, summary]) => `  ${write(join(folder, path), text)}  ${exact(path).padEnd(width)}  ${summary}\n`);
@@ -244,18 +257,15 @@ function init(folder: string, isWorkload: boolean): string {
     folder,
     job,
     workflow.path,
-    isWorkload || installed['vitest'] !== undefined ? [] : ['vitest'],
+    hasSamples && installed['vitest'] === undefined ? ['vitest'] : [],
   );
-  const trials = isWorkload
-    ? [toolCommand('storm', '--scenario', `./${WORKLOAD_PATH}`, '--seeds', '20')]
-    : [toolCommand('run', '--scenario', './sim/counter.sim.ts'), 'npx vitest run sim'];
   return [
     ...lines,
-    buildAdvice(folder, '"sim" and "kelpie-dst.config.ts"'),
-    isWorkload || installed['jest'] === undefined ? '' : JEST_ADVICE,
+    buildAdvice(folder, `${isWorkload || hasSamples ? '"sim" and ' : ''}"kelpie-dst.config.ts"`),
+    hasSamples && installed['jest'] !== undefined ? JEST_ADVICE : '',
     missing,
     '\nTry it:\n',
-    indented([...commands, ...trials]),
+    indented([...commands, ...trialsOf(isWorkload, hasSamples)]),
   ].join('');
 }
 

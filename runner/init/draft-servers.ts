@@ -1,5 +1,8 @@
 /** The servers that `init` knows by their clients, and the values that lead a program to them. */
+import { FAUXQS, INSTALL_FAUXQS } from '../../src/servers/aws/fauxqs.js';
 import { MONGOD, MYSQLD, type ServerBinary } from '../../src/servers/lockstep/programs.js';
+import { INSTALL, PACKAGE } from '../../src/servers/postgres/binary/builds.js';
+import { AWS_CLIENTS, awsValueOf, awsWordsOf, PROVIDED } from './draft-aws.js';
 import type { Variables } from './read-variables.js';
 
 export interface Server {
@@ -13,6 +16,8 @@ export interface Server {
   /** Whether a schema in SQL is for it. */
   readonly hasSql: boolean;
   readonly binary?: ServerBinary;
+  /** The optional peer that it needs, and the command that installs it. */
+  readonly peer?: { readonly name: string; readonly install: string };
   urlOf(host: string): string;
 }
 
@@ -25,6 +30,7 @@ const DATABASES: readonly Server[] = [
     user: 'postgres',
     database: 'postgres',
     hasSql: true,
+    peer: { name: PACKAGE, install: INSTALL },
     urlOf: (host) => `postgres://postgres@${host}/postgres`,
   },
   {
@@ -68,13 +74,23 @@ const SMTP: Server = {
   urlOf: (host) => `smtp://${host}`,
 };
 
+const awsFor = (packages: ReadonlySet<string>): Server => ({
+  maker: 'aws',
+  clients: AWS_CLIENTS,
+  port: 4_566,
+  words: awsWordsOf(packages),
+  hasSql: false,
+  peer: { name: FAUXQS, install: INSTALL_FAUXQS },
+  urlOf: (host) => `http://${host}`,
+});
+
 export const isDatabase = (server: Server): boolean => DATABASES.includes(server);
 
 export const serverNamed = (maker: 'postgres' | 'mongodb' | 'redis' | 'smtp'): Server =>
   [...DATABASES, REDIS, SMTP].find((server) => server.maker === maker) as Server;
 
 export const serversOf = (packages: ReadonlySet<string>): readonly Server[] =>
-  [...DATABASES, REDIS, SMTP].filter(({ clients }) => clients.some((name) => packages.has(name)));
+  [...DATABASES, awsFor(packages), REDIS, SMTP].filter(({ clients }) => clients.some((name) => packages.has(name)));
 
 /** The programs of the real servers whose clients are among the packages. */
 export const serverBinaries = (packages: ReadonlySet<string>): readonly ServerBinary[] =>
@@ -91,6 +107,7 @@ const MADE_UP_SECRET = 'made-up-for-simulations-00000000';
 export const hostOf = (server: Server, all: readonly Server[]): string => (server === all[0] && isDatabase(server) ? 'db' : server.maker);
 
 function valueOf(name: string, server: Server, host: string): string | undefined {
+  if (server.maker === 'aws') return awsValueOf(name, host);
   if (IS_URL.test(name)) return server.urlOf(host);
   if (/HOST(?:NAME)?$/.test(name)) return host;
   if (name.endsWith('PORT')) return String(server.port);
@@ -107,7 +124,8 @@ export interface DraftedVariables {
 
 /** A server for which the code reads no address gets the usual variable, since a package may read that. */
 export function draftedVariables(read: Variables, servers: readonly Server[]): DraftedVariables {
-  const names = [...read.keys()].filter((name) => !OF_ANOTHER_SERVER.test(name)).sort();
+  const hasAws = servers.some(({ maker }) => maker === 'aws');
+  const names = [...read.keys()].filter((name) => !OF_ANOTHER_SERVER.test(name) && !(hasAws && PROVIDED.test(name))).sort();
   const main = servers.find((server) => hostOf(server, servers) === 'db');
   const serverOf = (name: string): Server | undefined =>
     servers.find(({ words }) => words.test(name)) ?? (OF_MAIN_DATABASE.test(name) ? main : undefined);
@@ -115,7 +133,7 @@ export function draftedVariables(read: Variables, servers: readonly Server[]): D
   for (const server of servers) {
     const host = hostOf(server, servers);
     const own = names.filter((name) => serverOf(name) === server);
-    const hasAddress = own.some((name) => IS_URL.test(name) || name.includes('HOST'));
+    const hasAddress = server.maker === 'aws' || own.some((name) => IS_URL.test(name) || name.includes('HOST'));
     for (const name of hasAddress ? own : [`${server === main ? 'DATABASE' : server.maker.toUpperCase()}_URL`, ...own]) {
       const value = valueOf(name, server, host);
       if (value !== undefined) env[name] = value;

@@ -65,6 +65,16 @@ test.each<[object, Files, RegExp]>([
   ],
 ])('a draft follows the scripts %j', (scripts, files, expected) => expect(draftOf(scripts, files)).toMatch(expected));
 
+test('a draft has aws() with what the program names', () => {
+  const dependencies = { '@aws-sdk/client-s3': '1', '@aws-sdk/client-sqs': '1', ioredis: '1' };
+  const variables = ['AWS_REGION', 'S3_ENDPOINT', 'S3_UPLOADS_BUCKET', 'QUEUE_URL', 'ORDERS_TOPIC_ARN', 'SQS_ENDPOINT_URL'];
+  const code = `${variables.map((name) => `process.env.${name}`).join(';')}; put({ Bucket: 'logos' })`;
+  const { text } = firstRaces(projectWith({ 'package.json': JSON.stringify({ dependencies }), 'server.js': code }), 'server.js');
+  expect(text).toContain("aws: aws({ buckets: ['uploads-bucket', 'logos'], queues: ['queue'], topics: ['orders-topic'] })");
+  expect(text).toContain("QUEUE_URL: 'http://aws/000000000000/queue', S3_ENDPOINT: 'http://aws', S3_UPLOADS_BUCKET: 'uploads-bucket'");
+  expect(text).not.toContain('AWS_REGION');
+});
+
 test('a script that names no module asks for one', () => {
   expect(() => draftOf({ start: 'npm start' }, {})).toThrow(/script 'start' .* --races \.\/server\.js/);
   expect(draftOf({}, { 'bin/www': '' }, 'bin/www')).toContain("app: './bin/www'");

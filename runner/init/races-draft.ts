@@ -1,10 +1,13 @@
 /** `init --races`: a first description of a service, from what its project shows: scripts, packages, variables, migrations, an OpenAPI document and routes. */
 import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
-import { basename, extname, join, relative, resolve, sep } from 'node:path';
+import { basename, extname, join, relative, resolve } from 'node:path';
 import { UsageError } from '../../src/core/usage-error.js';
 import type { ServerBinary } from '../../src/servers/lockstep/programs.js';
+import { awsOptionsOf } from './draft-aws.js';
 import { draftedVariables, hostOf, type Server, serverBinaries, serversOf } from './draft-servers.js';
+import { near, quoted } from './literals.js';
 import { migrationProgram, type ScriptProgram, startPrograms } from './project-scripts.js';
+import { sourcesOfProgram } from './project-sources.js';
 import { type Route, routesOf } from './read-routes.js';
 import { variablesReadBy } from './read-variables.js';
 import { servicePackages } from './service-packages.js';
@@ -19,14 +22,10 @@ export interface FirstRaces {
   /** Of the description, in the project. */
   readonly path: string;
   readonly text: string;
-  readonly needsPglite: boolean;
+  readonly servers: readonly Server[];
   /** The programs of its real servers. */
   readonly binaries: readonly ServerBinary[];
 }
-
-/** As a literal in single quotes. */
-export const quoted = (text: string): string => `'${JSON.stringify(text).slice(1, -1).replaceAll('\\"', '"').replaceAll("'", "\\'")}'`;
-export const near = (path: string): string => quoted(`./${path.replaceAll(sep, '/')}`);
 
 function requestLines(routes: readonly Route[]): readonly string[] {
   if (routes.length === 0) return ["    // order: ['POST', '/orders', { sku: 'mug' }],", "    // stock: ['GET', '/products/mug'],"];
@@ -85,11 +84,20 @@ export function schemaOf(project: string, server: Server): string | undefined {
   return `{ ${fields.join(', ')} }`;
 }
 
-function hostLines(project: string, servers: readonly Server[]): readonly string[] {
+function awsFieldsOf(project: string, app: ScriptProgram, servers: readonly Server[]): readonly string[] {
+  const code = Array.from(sourcesOfProgram(app.path, project).values(), ({ text }) => text).join('\n');
+  return awsOptionsOf(draftedVariables(variablesReadBy(app.path, project), servers).env, code);
+}
+
+function hostLines(project: string, app: ScriptProgram, servers: readonly Server[]): readonly string[] {
   if (servers.length === 0) return [];
   const main = servers.find((server) => hostOf(server, servers) === 'db');
   const schema = main && schemaOf(project, main);
-  const optionsOf = (server: Server): string => (server === main && schema !== undefined ? `{ schema: ${schema} }` : '');
+  const optionsOf = (server: Server): string => {
+    if (server === main && schema !== undefined) return `{ schema: ${schema} }`;
+    const fields = server.maker === 'aws' ? awsFieldsOf(project, app, servers) : [];
+    return fields.length === 0 ? '' : `{ ${fields.join(', ')} }`;
+  };
   const hosts = servers.map((server) => `${hostOf(server, servers)}: ${server.maker}(${optionsOf(server)})`);
   const ports = servers.map((server) => `${server.port}: '${hostOf(server, servers)}'`);
   const advice = `  // Unless the service creates its tables: ${main?.maker}({ schema: { files: './migrations' } }), or { program: './migrate.js' }.`;
@@ -132,7 +140,7 @@ export function firstRaces(project: string, entry: string): FirstRaces {
   const openapi = DOCUMENTS.find((path) => existsSync(join(project, path)));
   const lines = [
     ...openingLines(project, app, servers),
-    ...hostLines(project, servers),
+    ...hostLines(project, app, servers),
     ...envLines(project, app, servers),
     '  // Requests that make the data which the others need. A function can pass ids and tokens on.',
     '  setUp: [],',
@@ -150,7 +158,7 @@ export function firstRaces(project: string, entry: string): FirstRaces {
   return {
     path: descriptionName(app),
     text: lines.join('\n'),
-    needsPglite: servers.some(({ maker }) => maker === 'postgres'),
+    servers,
     binaries: serverBinaries(packages),
   };
 }

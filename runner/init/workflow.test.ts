@@ -20,7 +20,7 @@ test('packages whose paths give the same name each get a workflow, and keep it',
 });
 
 test.each([
-  [stormJob(), 'npx kelpie-dst storm --seeds 1000 --budget 20m --out found $TLC'],
+  [stormJob(), 'npx kelpie-dst storm --budget 10m --out found $TLC'],
   [racesJob('shop #2.races.js'), "npx kelpie-dst races './shop #2.races.js' --budget 20m --out found"],
 ])('the workflow of $name restores the caches after the installation, and saves them after its command', (job, run) => {
   const root = projectWith({ '.git/HEAD': '', 'pnpm-lock.yaml': '' });
@@ -102,7 +102,7 @@ test('a change gets fixed seeds, saved cases and TLC if a simulation has a spec,
     const env = { ...process.env, GITHUB_RUN_ID: '7', GITHUB_ENV: 'variables' };
     return execFileSync('sh', ['-ec', [': > variables', ...script].join('\n')], { cwd: root, env, encoding: 'utf8' });
   };
-  expect(commandsOf(jobs.storm)).toBe('storm --seeds 1000 --budget 20m --out found\n');
+  expect(commandsOf(jobs.storm)).toBe('storm --budget 10m --out found\n');
   execFileSync('git', ['add', '.'], { cwd: root });
   expect(commandsOf(jobs.storm)).not.toContain('tlc');
   expect(commandsOf(jobs.storm, ['Lock'])).toMatch(/install-tlc\nstorm .* --tlc\nreplay sim.cases.a b.json\n$/);

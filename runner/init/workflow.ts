@@ -117,7 +117,7 @@ export const stormJob = (binaries: readonly ServerBinary[] = [], hasTests = fals
   workflow: 'simulation',
   name: 'storm',
   comment: 'Each change is judged on fixed seeds and saved cases. New seeds run every night, so an old, rare bug blocks no change.',
-  command: 'npx kelpie-dst storm --seeds 1000 --budget 20m --out found $TLC',
+  command: 'npx kelpie-dst storm --budget 10m --out found $TLC',
   search: 'npx kelpie-dst storm --seeds 10000 --budget 20m --from "${GITHUB_RUN_ID}0000" --out found',
 });
 

@@ -1,7 +1,9 @@
 /** The description of a recording. */
 import { printable } from '../../../reports/text.js';
+import { awsOptionsOf } from '../draft-aws.js';
 import { type Server, serverNamed } from '../draft-servers.js';
-import { near, openingLines, quoted } from '../races-draft.js';
+import { near, quoted } from '../literals.js';
+import { openingLines } from '../races-draft.js';
 import type { ScriptProgram } from '../project-scripts.js';
 import type { Example, Examples } from './examples.js';
 import type { Exchange, Peer } from './journal.js';
@@ -67,8 +69,8 @@ const block = (name: string, lines: readonly string[]): readonly string[] =>
 
 const comment = (text: string): string => `// ${printable(text).replace(/[\n\r\u2028\u2029]/g, ' ')}`;
 
-function hostLine({ name, server, port, isForwarded }: RecordedHost, schema: string | undefined): string {
-  const options = [...(isForwarded ? [] : [`port: ${port}`]), ...(schema === undefined ? [] : [`schema: ${schema}`])];
+function hostLine({ name, server, port, isForwarded }: RecordedHost, fields: readonly string[]): string {
+  const options = [...(isForwarded ? [] : [`port: ${port}`]), ...fields];
   return `${keyOf(name)}: ${server.maker}(${options.length === 0 ? '' : `{ ${options.join(', ')} }`})`;
 }
 
@@ -85,6 +87,10 @@ export function describe(recording: Recording): Described {
   const data = recordedData(recording, state);
   const ports = hosts.filter(({ isForwarded }) => isForwarded).map(({ name, server, port }) => `${port}: '${name}:${server.port}'`);
   const env = Object.entries(recordedVariables(recorded, recording.variables, database, [serverNamed(database.maker), ...mocked]));
+  const fieldsOf = (host: RecordedHost): readonly string[] => {
+    if (host.server.maker === 'aws') return awsOptionsOf(Object.fromEntries(env));
+    return host === main && data.schema !== undefined ? [`schema: ${data.schema}`] : [];
+  };
   const lines = [
     '// Recorded from the tests. Git ignores this file and its data, since they hold rows, tokens and variables of the tests.',
     ...openingLines(project, app, servers),
@@ -92,7 +98,7 @@ export function describe(recording: Recording): Described {
     ...data.advice.map((advice) => `  ${comment(advice)}`),
     ...block(
       'hosts',
-      hosts.map((host) => hostLine(host, host === main ? data.schema : undefined)),
+      hosts.map((host) => hostLine(host, fieldsOf(host))),
     ),
     ...(ports.length === 0 ? [] : [`  ports: { ${ports.join(', ')} },`]),
     ...block(

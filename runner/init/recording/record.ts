@@ -22,7 +22,6 @@ import { installedAt } from '../../../src/node/loader/project-folder.js';
 
 /** The findings of `races` go there too, and show the same rows. */
 const OWN_DIRECTORY = '.kelpie-dst';
-const PGLITE = '@electric-sql/pglite';
 const BY_HAND = 'or leave out --record for a draft to complete by hand';
 
 export interface Recorded extends FirstRaces {
@@ -79,7 +78,7 @@ function writeFiles({ project, target }: Recording, files: Iterable<readonly [pa
 
 /** What the simulator lacks to run these servers. */
 async function uninstalled(project: string, servers: readonly Server[]): Promise<readonly string[]> {
-  const packages = servers.some(({ maker }) => maker === 'postgres') && installedAt(PGLITE, project) === undefined ? [PGLITE] : [];
+  const packages = servers.flatMap(({ peer }) => peer?.name ?? []).filter((name) => installedAt(name, project) === undefined);
   const programs = servers.map(async ({ binary, maker }) =>
     binary === undefined
       ? []
@@ -148,7 +147,7 @@ export async function record(project: string, entry: string, command: string, si
       entry: `./${relative(project, app.path).replaceAll(sep, '/')}`,
       pathInClone: firstName(descriptionName(app), (one) => !exists(one) || ignoredIn(project).includes(ignoreLineOf(one))),
       summary: summary.join(''),
-      needsPglite: servers.some(({ maker }) => maker === 'postgres'),
+      servers,
       binaries: servers.flatMap(({ binary }) => binary ?? []),
     };
   } finally {

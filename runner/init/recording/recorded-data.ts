@@ -2,7 +2,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { extname, join } from 'node:path';
 import { serverNamed } from '../draft-servers.js';
-import { near, schemaOf, sqlFilesIn } from '../races-draft.js';
+import { near } from '../literals.js';
+import { schemaOf, sqlFilesIn } from '../races-draft.js';
 import { migrationProgram } from '../project-scripts.js';
 import type { Example } from './examples.js';
 import { withSimulatedExtensions } from './extensions.js';
