@@ -24,8 +24,12 @@ export interface TlsHello {
   readonly servername?: string | undefined;
   /** In PEM, beginning with that of the sender. */
   readonly certificates?: readonly string[];
-  /** The server has none of the offered protocols, or needs a certificate and got none. */
-  readonly alert?: 'protocol' | 'certificate';
+  /** Of TLS: those that a client offers, or the one that the server has selected. */
+  readonly versions?: readonly string[];
+  /** The client may reject the server, and sends a second hello if it does not. */
+  readonly checksServer?: boolean;
+  /** The server has none of the offered protocols or versions, or needs a certificate and got none. */
+  readonly alert?: 'protocol' | 'version' | 'certificate';
 }
 
 /** What one end of a connection learns. Every call is an event of the process that owns this end. */

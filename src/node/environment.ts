@@ -25,6 +25,7 @@ import { peerOf } from './net/addresses.js';
 import { Dns } from './net/names.js';
 import type { LeftOpen } from './net/left-open.js';
 import { listen } from './net/servers.js';
+import { getCACertificates, setDefaultCACertificates } from './net/tls/authorities.js';
 import { secureConnect } from './net/tls/client.js';
 import { noteContext } from './net/tls/credentials.js';
 import { wrapSecurely } from './net/tls/secure-socket.js';
@@ -299,6 +300,8 @@ const PROVIDED: Readonly<Record<string, Provided>> = {
   ...Object.fromEntries(ZIP_MEMBERS.map((name): [string, Provided] => [`zlib.${name}`, (own) => own.source('internal/zip')[name]])),
   'tls.TLSSocket': ({ process }, call) => wrapSecurely(process, call),
   'tls.connect': (own, { args }) => secureConnect(own, args, ownProcessOf(own.process)?.object.env),
+  'tls.getCACertificates': (own, { args }) => getCACertificates(own, args[0], ownProcessOf(own.process)?.object.env),
+  'tls.setDefaultCACertificates': (own, { args }) => setDefaultCACertificates(own, args[0]),
   'tls.createSecureContext': (own, call) => noteContext(original(own, call) as object, call.args[0]),
   'http.request': request(({ http: agent }) => agent),
   'http.get': request(({ http: agent }) => agent),

@@ -111,6 +111,17 @@ test('a throttle and a histogram count simulated time', async () => {
   expect([seconds, delta]).toEqual([40, 20]);
 });
 
+test('timerify records simulated time in its histogram', async () => {
+  const seen = await resultOf(async () => {
+    const { createHistogram, timerify } = process.getBuiltinModule('perf_hooks');
+    const histogram = createHistogram();
+    const sum = timerify((a, b) => a + b, { histogram })(1, 2);
+    await performance.timerify(() => new Promise((resolve) => setTimeout(resolve, 20_000)), { histogram })();
+    return [sum, histogram.count, Math.round(histogram.max / 1e9)];
+  });
+  expect(seen).toEqual([3, 2, 20]);
+});
+
 test('no process has a terminal, whatever the real one has', async ({ onTestFinished }) => {
   const before = process.env.COLORTERM;
   onTestFinished(() => void (before === undefined ? delete process.env.COLORTERM : (process.env.COLORTERM = before)));

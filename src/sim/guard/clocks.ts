@@ -7,6 +7,7 @@ import { readsClock } from './clock-reads.js';
 import { Attached } from '../../core/attached.js';
 import type { Random } from '../../core/ports.js';
 import { builtin, classPrototype, globalObject, prototypeOf, type Rule, rules, type Serve } from './gate.js';
+import { timerify } from './histograms.js';
 import type { Section } from './swap.js';
 import type { Ambient } from '../../core/ambient.js';
 
@@ -165,8 +166,7 @@ const performanceRules: Record<string, Rule> = {
   ),
   getEntriesByType: served('getEntriesByType', ({ ambient, args: [type] }) => select(ambient, (entry) => entry.entryType === type), EMIT),
   toJSON: served('toJSON', ({ ambient }) => ({ timeOrigin: timelineOf(ambient).origin })),
-  // The wrapper only reports its duration to observers. A simulated process has none, so the function itself is equivalent.
-  timerify: served('timerify', ({ args: [subject] }) => subject),
+  timerify,
   eventLoopUtilization: refused('performance.eventLoopUtilization'),
   nodeTiming: { ...refused('performance.nodeTiming'), reads: true },
 };
@@ -221,7 +221,7 @@ export const clockSections: readonly Section[] = [
   rules('perf_hooks', () => builtin('perf_hooks'), {
     monitorEventLoopDelay: refused('perf_hooks.monitorEventLoopDelay'),
     eventLoopUtilization: refused('perf_hooks.eventLoopUtilization'),
-    timerify: served('timerify', ({ args: [subject] }) => subject),
+    timerify,
   }),
   // The platform would report the garbage collections of the whole machine, at real times.
   rules('PerformanceObserver.prototype', () => classPrototype('perf_hooks', 'PerformanceObserver'), {

@@ -1,8 +1,11 @@
 /** The members of Node's histograms that read the clock in native code. */
+import type { Ambient } from '../../core/ambient.js';
 import { Attached } from '../../core/attached.js';
 import { readsClock } from './clock-reads.js';
 import { builtin, memberOf, prototypeOf, type Rule, rules } from './gate.js';
 import type { Section } from './swap.js';
+
+type Callable = (...args: unknown[]) => unknown;
 
 interface Histogram {
   record(nanos: number): void;
@@ -22,6 +25,31 @@ const recordDelta: Rule = {
     // A histogram takes no value below 1.
     if (last !== undefined) histogram.record(Math.max(1, (now - last) * 1_000));
     lastMicros.set(histogram, now);
+  },
+};
+
+function timed(ambient: Ambient, subject: Callable, histogram: Histogram): Callable {
+  const wrapper = function (this: unknown, ...args: unknown[]): unknown {
+    readsClock(ambient);
+    const startMicros = ambient.monotonicMicros();
+    const record = (): void => histogram.record(Math.max(1, (ambient.monotonicMicros() - startMicros) * 1_000));
+    const result: unknown = new.target === undefined ? Reflect.apply(subject, this, args) : Reflect.construct(subject, args);
+    if (new.target === undefined && typeof memberOf(result, 'finally') === 'function') return (result as Promise<unknown>).finally(record);
+    record();
+    return result;
+  };
+  return Object.defineProperties(wrapper, { length: { value: subject.length }, name: { value: `timerified ${subject.name}` } });
+}
+
+/** Without a histogram, only observers would get the duration, and a simulated process has none. */
+export const timerify: Rule = {
+  kind: 'served',
+  api: 'performance.timerify',
+  remedy: 'record a difference of platform.clock.monotonicMicros()',
+  passes: ([subject]) => typeof subject !== 'function',
+  serve({ ambient, args: [subject, options] }) {
+    const histogram = memberOf(options, 'histogram') as Histogram | undefined;
+    return histogram === undefined ? subject : timed(ambient, subject as Callable, histogram);
   },
 };
 

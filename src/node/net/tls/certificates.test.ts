@@ -56,6 +56,32 @@ const exchange = (serverOptions, clientOptions) => async () => {
   return { requests, seen };
 };
 
+/** The version, or the error, at each end of a handshake. */
+const handshake = (serverOptions, clientOptions) => async () => {
+  const server = tls.createServer(serverOptions);
+  const atServer = new Promise((resolve) => {
+    server.on('secureConnection', (socket) => resolve([socket.getProtocol(), socket.resume().end()][0]));
+    server.on('tlsClientError', ({ code }) => resolve(code));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const socket = tls.connect({ host: '127.0.0.1', servername: 'localhost', port: server.address().port, ...clientOptions });
+  const atClient = await once(socket.resume(), 'secureConnect').then(
+    () => socket.getProtocol(),
+    ({ code }) => code,
+  );
+  const seen = [atClient, await atServer];
+  await once(server.close(), 'close');
+  return seen;
+};
+
+async function withDefaultAuthority() {
+  const before = tls.getCACertificates();
+  tls.setDefaultCACertificates([root.cert]);
+  const seen = [tls.getCACertificates().length, await exchange(good, {})(), await exchange(own, {})()];
+  tls.setDefaultCACertificates(before);
+  return seen;
+}
+
 const trusting = { ca: root.cert };
 const mutual = { ...good, ca: root.cert, requestCert: true };
 
@@ -84,6 +110,11 @@ testBothWays({
   'a client without one': exchange(mutual, trusting),
   'a client of another authority': exchange(mutual, { ...trusting, ...foreign }),
   'a server that only asks': exchange({ ...mutual, rejectUnauthorized: false }, { ...trusting, ...foreign }),
+  'an older version': handshake(good, { ...trusting, maxVersion: 'TLSv1.2' }),
+  'a version by its method': handshake({ ...good, secureProtocol: 'TLSv1_2_method' }, trusting),
+  'no common version': handshake({ ...good, minVersion: 'TLSv1.3' }, { ...trusting, maxVersion: 'TLSv1.2' }),
+  'a server whose client rejects it': handshake(expired, trusting),
+  'a default authority': withDefaultAuthority,
   'and gets none': exchange({ ...mutual, rejectUnauthorized: false }, trusting),
 });
 

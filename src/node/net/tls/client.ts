@@ -9,18 +9,19 @@ import { wrongType, wrongValue } from '../../fs/errors.js';
 import { refusalOf } from '../../refusals.js';
 import { normalized } from '../internals.js';
 import { handleOf, type SocketHost } from '../socket-handle.js';
-import { type Credentials, credentialsOf, credentialsOfContext, pemsIn } from './credentials.js';
+import { type Env, withDefaults } from './authorities.js';
+import { type Credentials, credentialsOf, credentialsOfContext } from './credentials.js';
 import { errorWith, makeSecure, protocolsOf, takenOver, uncheckedCertificate } from './secure-socket.js';
 import { certificateMethods, presentedBy, verify } from './verification.js';
+import { versionMethods } from './versions.js';
 
 interface ConnectOptions extends tls.ConnectionOptions {
   readonly socket?: net.Socket;
 }
 
-type Env = Readonly<Record<string, string | undefined>>;
-
 const ALERTS: Readonly<Record<NonNullable<TlsHello['alert']>, readonly [code: string, message: string]>> = {
   protocol: ['ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL', 'tlsv1 alert no application protocol'],
+  version: ['ERR_SSL_TLSV1_ALERT_PROTOCOL_VERSION', 'tlsv1 alert protocol version'],
   certificate: ['ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED', 'tlsv13 alert certificate required'],
 };
 
@@ -28,13 +29,6 @@ const acceptedAnyway = (node: string, server: string, { message }: Error): Cavea
   id: `untrusted-certificate/${node}/${server}`,
   text: `The host '${node}' accepted the certificate of '${server}', which Node would reject (${message}). A client that names no authority trusts every server here, so that a fake can have a public name. Give it the option 'ca' to have the certificate checked.`,
 });
-
-function credentialsFor({ files }: SocketHost, options: ConnectOptions, env: Env): Credentials {
-  const named = options.secureContext ? credentialsOfContext(options.secureContext) : credentialsOf(options);
-  const extra = env['NODE_EXTRA_CA_CERTS'];
-  if (named.trusted !== undefined || extra === undefined || !files.existsSync(extra)) return named;
-  return { ...named, alsoTrusted: [...named.alsoTrusted, ...pemsIn(files.readFileSync(extra))] };
-}
 
 /** What a client has to know of the server's certificate before it goes on. */
 class ServerCheck {
@@ -49,7 +43,8 @@ class ServerCheck {
     const { checkServerIdentity = tls.checkServerIdentity, rejectUnauthorized } = options;
     this.#host = host;
     this.#options = options;
-    this.credentials = credentialsFor(host, options, env);
+    const named = options.secureContext ? credentialsOfContext(options.secureContext) : credentialsOf(options);
+    this.credentials = withDefaults(host, named, env);
     this.#rejects = 'rejectUnauthorized' in options ? rejectUnauthorized !== false : env['NODE_TLS_REJECT_UNAUTHORIZED'] !== '0';
     const namesAuthority = this.credentials.trusted !== undefined || this.credentials.alsoTrusted.length > 0;
     this.isAsked = this.#rejects && (namesAuthority || rejectUnauthorized === true || checkServerIdentity !== tls.checkServerIdentity);
@@ -120,12 +115,13 @@ export function secureConnect(own: SocketHost, args: readonly unknown[], env: En
     const error = errorWith('ECONNRESET', 'Client network socket disconnected before secure TLS connection was established');
     socket.destroy(Object.assign(error, { path, host, port }));
   };
-  const established = (alpnProtocol: string | false, certificates: readonly string[] = []): void => {
+  const established = (alpnProtocol: string | false, certificates: readonly string[] = [], confirms = false): void => {
     if (socket.destroyed) return;
     Object.assign(socket, { _secureEstablished: true, alpnProtocol, servername: servername ?? false });
     const rejection = check.judge(socket, certificates);
     if (rejection !== undefined) return void socket.destroy(rejection);
     Object.assign(socket, { secureConnecting: false }).removeListener('end', cutOff);
+    if (confirms) handleOf(socket)?.connection?.greet({ protocols: [] });
     handleOf(socket)?.releaseWrites();
     socket.emit('secureConnect');
     socket.emit('secure');
@@ -143,10 +139,13 @@ export function secureConnect(own: SocketHost, args: readonly unknown[], env: En
     handle.greeted = (reply) => {
       if (reply instanceof Uint8Array) return established(assumed);
       // In TLS 1.3, a server judges the client after the client has finished its handshake.
-      if (reply.alert !== 'protocol') established(reply.protocols[0] ?? false, reply.certificates);
+      Object.assign(socket, versionMethods(reply.versions?.[0]));
+      if (reply.versions !== undefined) established(reply.protocols[0] ?? false, reply.certificates, check.isAsked);
       if (reply.alert !== undefined) socket.destroy(errorWith(...ALERTS[reply.alert]));
     };
-    handle.connection.greet({ protocols, servername: servername || undefined, certificates: presentedBy(check.credentials) });
+    const { credentials, isAsked } = check;
+    const shown = { certificates: presentedBy(credentials), versions: credentials.versions, checksServer: isAsked };
+    handle.connection.greet({ protocols, servername: servername || undefined, ...shown });
   };
   Object.assign(socket, { secureConnecting: true });
   if (callback !== null) socket.once('secureConnect', callback);

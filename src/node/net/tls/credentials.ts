@@ -2,6 +2,7 @@
 import crypto, { X509Certificate } from 'node:crypto';
 import type tls from 'node:tls';
 import { Attached } from '../../../core/attached.js';
+import { versionsOf } from './versions.js';
 
 export interface Credentials {
   /** Its own certificate in PEM, and then the issuers that it presents. Empty if it has none. */
@@ -11,6 +12,7 @@ export interface Credentials {
   /** Trusted besides those: the authorities of a PKCS #12 bundle. */
   readonly alsoTrusted: readonly string[];
   readonly allowsPartialChain: boolean;
+  readonly versions: readonly string[];
   /** Why no certificate can be checked with these options, as the name of an API. */
   readonly unsupported?: string;
 }
@@ -59,6 +61,7 @@ export function credentialsOf(options: tls.SecureContextOptions): Credentials {
     trusted: options.ca ? pemsIn(options.ca) : undefined,
     alsoTrusted,
     allowsPartialChain: options.allowPartialTrustChain === true,
+    versions: versionsOf(options),
   };
   if (listOf(options.crl).length > 0) return { ...credentials, unsupported: "the TLS option 'crl'" };
   return options.pfx && bundle === undefined ? { ...credentials, unsupported: "the TLS option 'pfx'" } : credentials;
@@ -77,5 +80,5 @@ export function credentialsOfContext(context: tls.SecureContext): Credentials {
   if (options !== undefined) return credentialsOf(options);
   const own = (context.context as { getCertificate(): Buffer | null | undefined } | undefined)?.getCertificate();
   const chain = own ? [String(new X509Certificate(own))] : [];
-  return { chain, trusted: [], alsoTrusted: [], allowsPartialChain: false, unsupported: 'the TLS context from before the run' };
+  return { ...credentialsOf({}), chain, trusted: [], unsupported: 'the TLS context from before the run' };
 }

@@ -8,6 +8,7 @@ import { handleOf } from '../socket-handle.js';
 import { type Credentials, credentialsOf, credentialsOfContext } from './credentials.js';
 import { errorWith, makeSecure, protocolsOf } from './secure-socket.js';
 import { certificateMethods, presentedBy, type Verification, verify } from './verification.js';
+import { versionMethods } from './versions.js';
 
 const HTTP2_PREFACE = 'PRI * HTTP/2.0';
 
@@ -60,27 +61,38 @@ function acceptSecurely(this: tls.Server, raw: net.Socket): void {
   const limit = Number(Reflect.get(this, symbolOf(this, 'handshake-timeout') ?? changedInNode('the handshake timeout of its servers')));
   const timer = setTimeout(failed, limit, errorWith('ERR_TLS_HANDSHAKE_TIMEOUT', 'TLS handshake timeout')).unref();
 
-  /** @param hello undefined if the client does not use TLS */
-  const respond = (hello: TlsHello | undefined, alpnProtocol: string | false, credentials: Credentials): void => {
-    const presented = hello?.certificates ?? [];
-    const { chain = [], error } = requestCert ? verifyClient(raw, presented, credentials) : {};
-    const isRejected = error !== undefined && rejectUnauthorized;
-    const isMissing = isRejected && presented.length === 0;
-    const reply = { protocols: alpnProtocol === false ? [] : [alpnProtocol], certificates: presentedBy(credentials) };
-    if (hello !== undefined) handle?.connection?.greet(isMissing ? { ...reply, alert: 'certificate' } : reply);
-    if (isMissing) return failed(errorWith('ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE', 'peer did not return a certificate'));
-    const result = { authorized: requestCert && error === undefined, authorizationError: error?.code ?? null };
-    const fields = { _secureEstablished: true, alpnProtocol, servername: hello?.servername ?? false };
-    const socket = Object.assign(makeSecure(raw), result, fields, certificateMethods(credentials.chain, chain));
-    if (isRejected) return cutOff();
+  const accept = (socket: tls.TLSSocket): void => {
     clearTimeout(timer);
     raw.removeListener('error', failed).removeListener('end', cutOff);
     this.emit('secureConnection', socket);
   };
 
+  /** @param hello undefined if the client does not use TLS */
+  const respond = (hello: TlsHello | undefined, alpnProtocol: string | false, version: string, credentials: Credentials): void => {
+    const presented = hello?.certificates ?? [];
+    const { chain = [], error } = requestCert ? verifyClient(raw, presented, credentials) : {};
+    const isRejected = error !== undefined && rejectUnauthorized;
+    const isMissing = isRejected && presented.length === 0;
+    const reply = { protocols: alpnProtocol === false ? [] : [alpnProtocol], versions: [version], certificates: presentedBy(credentials) };
+    if (hello !== undefined) handle?.connection?.greet(isMissing ? { ...reply, alert: 'certificate' } : reply);
+    if (isMissing) return failed(errorWith('ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE', 'peer did not return a certificate'));
+    const result = { authorized: requestCert && error === undefined, authorizationError: error?.code ?? null };
+    const fields = { _secureEstablished: true, alpnProtocol, servername: hello?.servername ?? false };
+    const socket = Object.assign(makeSecure(raw), result, fields, versionMethods(version), certificateMethods(credentials.chain, chain));
+    if (isRejected) return cutOff();
+    if (hello?.checksServer === true && handle !== undefined) handle.greeted = () => accept(socket);
+    else accept(socket);
+  };
+
   const greeted = (first: TlsHello | Uint8Array): void => {
     const alpnProtocol = select(this as ServerInside, first);
     const hello = first instanceof Uint8Array ? undefined : first;
+    const usual = credentialsOf(this as tls.SecureContextOptions);
+    const version = usual.versions.findLast((one) => hello?.versions?.includes(one) ?? true);
+    if (version === undefined) {
+      handle?.connection?.greet({ protocols: [], alert: 'version' });
+      return failed(errorWith('ERR_SSL_UNSUPPORTED_PROTOCOL', 'unsupported protocol'));
+    }
     if (alpnProtocol === undefined) {
       handle?.connection?.greet({ protocols: [], alert: 'protocol' });
       return failed(errorWith('ERR_SSL_NO_APPLICATION_PROTOCOL', 'no application protocol'));
@@ -88,9 +100,8 @@ function acceptSecurely(this: tls.Server, raw: net.Socket): void {
     findContext(this, hello?.servername, (error, context) => {
       if (error) return failed(error);
       if (raw.destroyed) return;
-      const usual = credentialsOf(this as tls.SecureContextOptions);
       const chosen = context ? credentialsOfContext(context) : usual;
-      respond(hello, alpnProtocol, chosen.chain.length > 0 ? chosen : usual);
+      respond(hello, alpnProtocol, version, chosen.chain.length > 0 ? chosen : usual);
     });
   };
   Object.assign(raw, { _secureEstablished: false });
