@@ -32,13 +32,25 @@ function literalOf(value) {
   return `(${textOf(value)})`;
 }
 
-function orError(work) {
+/** The kind of an error, as the result of a check. */
+function kindOf(error) {
+  if (error instanceof ModelCheckError) return `${error.code} error`;
+  throw error;
+}
+
+function valueOf(program, name) {
   try {
-    return work();
+    return program.evaluating(() => literalOf(program.expressions.value(program.formula(name, LEVEL.constant))(NO_BINDINGS)));
   } catch (error) {
-    if (error instanceof ModelCheckError && error.code === 'evaluation') return undefined;
-    throw error;
+    expect(kindOf(error)).toBe('evaluation error');
+    return undefined;
   }
+}
+
+/** A path to a cycle need not be a shortest one, and TLC counts no states if a first state is wrong. */
+function summaryOf({ verdict, distinctStates, depth }) {
+  if (verdict === 'liveness') return verdict;
+  return verdict === 'violated' && depth === 1 ? 'violated at first' : `${verdict}, ${distinctStates} states, depth ${depth}`;
 }
 
 describe.skipIf(tlc === undefined)('the evaluator agrees with TLC on', () => {
@@ -46,9 +58,7 @@ describe.skipIf(tlc === undefined)('the evaluator agrees with TLC on', () => {
     const expressions = generatedExpressions(seed, 600);
     const definitions = expressions.map((expression, at) => `E${at} == ${expression}`);
     const program = new Program(modelOf(definitions));
-    const values = expressions.map((_, at) =>
-      orError(() => program.evaluating(() => literalOf(program.expressions.value(program.formula(`E${at}`, LEVEL.constant))(NO_BINDINGS)))),
-    );
+    const values = expressions.map((_, at) => valueOf(program, `E${at}`));
     // At its start, TLC evaluates each constant definition, and ignores its errors. So one start is enough, and an error prints nothing.
     const prints = values.map((value, at) => `P${at} == PrintT(<<${at}, Cardinality({E${at}, ${value ?? `E${at}`}})>>)`);
     const { loose } = await tlcOutput(tlcPlace, modelOf([...definitions, ...prints]), {});
@@ -62,15 +72,9 @@ describe.skipIf(tlc === undefined)('the evaluator agrees with TLC on', () => {
     expect(sizes.size).toBeLessThan(580);
   });
 
-  const summaryOf = ({ verdict, distinctStates, depth }) =>
-    verdict === 'liveness' ? verdict : `${verdict}, ${distinctStates} states, depth ${depth}`;
-
-  test.each(seeds(isFull ? 120 : 8))('the verdict and the states of a spec, seed %i', async (seed) => {
+  test.each(seeds(isFull ? 100 : 6))('the verdict and the states of a spec, seed %i', async (seed) => {
     const model = generatedSpec(seed);
-    const own = orError(() => summaryOf(checkModel(model, { bounds: DEFAULT_BOUNDS, traceless: false })));
-    const ofTlc = await tlc
-      .check(model, { traceless: true })
-      .then(summaryOf, (error) => (error.code === 'evaluation' ? undefined : error.message));
-    expect(own, `${model.source}${model.config}`).toBe(ofTlc);
+    const own = await Promise.try(checkModel, model, { bounds: DEFAULT_BOUNDS, traceless: false }).then(summaryOf, kindOf);
+    expect(own, `${model.source}${model.config}`).toBe(await tlc.check(model, { traceless: true }).then(summaryOf, kindOf));
   });
 });

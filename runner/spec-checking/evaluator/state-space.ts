@@ -36,7 +36,7 @@ export class StateSpace {
     this.#options = options;
     this.#view = view === undefined ? undefined : expressions.value(program.formula(view, LEVEL.state));
     const permutations = symmetry === undefined ? undefined : expressions.value(program.formula(symmetry, LEVEL.constant));
-    this.#symmetry = permutations && program.evaluating(() => new Symmetry(permutations(NO_BINDINGS), this.#values));
+    this.#symmetry = permutations && program.evaluating(() => new Symmetry(permutations(NO_BINDINGS), this.#values, view !== undefined));
     this.#rows = (view ?? symmetry) === undefined ? this.#keys.cells : new IntegerList();
   }
 

@@ -33,6 +33,14 @@ const MET: readonly Cover[] = [{ next: 0n, postponed: 0n }];
 const isPlain = (formula: Formula): boolean =>
   formula.kind === 'condition' || ((formula.kind === 'and' || formula.kind === 'or') && formula.parts.every(isPlain));
 
+/** For a formula that is not temporal. */
+function holds(formula: Formula, valuation: Valuation): boolean {
+  if (formula.kind === 'condition') return (valuation[formula.index] === '1') === formula.isTrue;
+  return formula.kind === 'and'
+    ? formula.parts.every((part) => holds(part, valuation))
+    : formula.parts.some((part) => holds(part, valuation));
+}
+
 /** The `P` of `[]<>P`, if it is not temporal. */
 function recurring(formula: Formula): Formula | undefined {
   const [inner] = formula.kind === 'always' ? formula.parts : [];
@@ -63,6 +71,8 @@ export class Tableau {
   readonly #pairs: readonly Pair[];
   /** The formulas that a node may have, each with its bit. */
   readonly #bits = new Map<Formula, bigint>();
+  /** All of those bits. */
+  readonly #promises: bigint;
   readonly #nodes: bigint[];
   readonly #moves: Map<Valuation, readonly Move[]>[] = [];
 
@@ -76,6 +86,7 @@ export class Tableau {
       if (formula.kind !== 'condition') formula.parts.forEach(number);
     };
     number(whole);
+    this.#promises = this.#bits.values().reduce((mask, bit) => mask | bit, 0n);
     this.#nodes = [this.#bits.get(whole) ?? 0n];
   }
 
@@ -87,23 +98,22 @@ export class Tableau {
   }
 
   #find(node: bigint, valuation: Valuation): readonly Move[] {
-    const maskOf = (side: keyof Pair): bigint =>
-      this.#pairs.reduce((mask, pair, at) => (this.#covers(pair[side], valuation).length > 0 ? mask | (1n << BigInt(at)) : mask), 0n);
-    const promises = this.#bits.values().reduce((mask, bit) => mask | bit, 0n);
+    let triggers = this.#promises;
+    let responses = 0n;
+    for (const [at, { trigger, response }] of this.#pairs.entries()) {
+      if (holds(trigger, valuation)) triggers |= 1n << BigInt(at);
+      if (holds(response, valuation)) responses |= 1n << BigInt(at);
+    }
     let covers = MET;
     for (const [formula, bit] of this.#bits) if ((node & bit) !== 0n) covers = both(covers, this.#covers(formula, valuation));
     return covers.map(({ next, postponed }) => {
       if (!this.#nodes.includes(next)) this.#nodes.push(next);
-      return {
-        node: this.#nodes.indexOf(next),
-        triggers: maskOf('trigger') | promises,
-        responses: maskOf('response') | (promises & ~postponed),
-      };
+      return { node: this.#nodes.indexOf(next), triggers, responses: responses | (this.#promises & ~postponed) };
     });
   }
 
   #covers(formula: Formula, valuation: Valuation): readonly Cover[] {
-    if (formula.kind === 'condition') return (valuation[formula.index] === '1') === formula.isTrue ? MET : [];
+    if (formula.kind === 'condition') return holds(formula, valuation) ? MET : [];
     const parts = formula.parts.map((part) => this.#covers(part, valuation));
     const bit = this.#bits.get(formula) ?? 0n;
     switch (formula.kind) {
