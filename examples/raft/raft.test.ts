@@ -6,7 +6,7 @@ import raft from './raft.sim.js';
 import raftWithSpec from './raft-spec.sim.js';
 
 simTest(raft, { seeds: 50 });
-simTest.skipIf(process.env['TLA2TOOLS_JAR'] === undefined)(raftWithSpec, { seeds: 10 });
+simTest(raftWithSpec, { seeds: 10 });
 
 test('200 seeds find the bug', { tags: 'full' }, () => {
   expect(stormWithBug('raft')).toContain('a committed entry never changes');
