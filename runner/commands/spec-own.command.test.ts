@@ -59,6 +59,7 @@ beforeAll(() => {
     'Both.tla': "---- MODULE Both ----\nEXTENDS Doubles, Same\nVARIABLE x\nInit == x = 1\nNext == x' = Same(Double(x) % 7)\n====\n",
     'Asserts.tla':
       '---- MODULE Asserts ----\nEXTENDS TLC\nVARIABLE x\nInit == x = 1\nNext == Assert(x = 2, "wrong") /\\ UNCHANGED x\n====\n',
+    'Random.tla': "---- MODULE Random ----\nEXTENDS TLC\nVARIABLE x\nInit == x = RandomElement({1})\nNext == x' = x\n====\n",
     'Deep.tla': "---- MODULE Deep ----\nEXTENDS Naturals\nVARIABLE x\nInit == x = 1\nNext == x' = x + 1\n====\n",
     'Rising.cfg': 'SPECIFICATION Spec\nPROPERTY Rising\n',
     'Begun.cfg': 'SPECIFICATION Spec\nPROPERTY Begun\n',
@@ -119,7 +120,6 @@ test.each([
   [['Uses.tla', '--library', 'Uses.cfg'], /--library 'Uses\.cfg' cannot be read: invalid zip data; name a directory or a jar/],
   [['wal', '--library', 'library'], /--library needs a module of your own/],
   [['wal', '--config', 'Whole.cfg'], /--config needs a module of your own/],
-  [['Counter.tla', '--config', 'Done.cfg', '--engine', 'embedded'], /Done\.cfg has temporal properties \(Done\), which only TLC can check/],
 ])('%s is wrong usage', { tags: 'full' }, (args, message) => {
   const { code, stdout, stderr } = check(...args);
   expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
@@ -130,7 +130,7 @@ test.each([
 test.each([
   [['--config', 'Stuck.cfg'], 1, /no step is possible in the last state; CHECK_DEADLOCK FALSE/],
   [['--config', 'Typo.cfg'], 2, /Smal\b/],
-  [['--config', 'Replaced.cfg', '--engine', 'embedded'], 2, /--engine tlc checks the module with TLC/],
+  [['--config', 'Replaced.cfg'], 1, /embedded violated Small/],
   [['--timeout', '1ms'], 3, /did not finish/],
 ])('%s has the exit code %d', { tags: 'full' }, (args, code, message) => {
   expect(check('Counter.tla', ...args)).toMatchObject({ code, stdout: expect.stringMatching(message) });
@@ -139,31 +139,34 @@ test.each([
 test('a failed Assert is not blamed on the engine', { tags: 'full' }, () => {
   const { code, stdout } = check('Asserts.tla', '--config', 'Plain.cfg', '--engine', 'embedded');
   expect(code).toBe(2);
-  expect(stdout).toContain('Assertion failed: "wrong"');
+  expect(stdout).toContain('Asserts.tla:5:9: the assertion Assert(x = 2, "wrong") fails');
   expect(stdout).not.toContain('--engine tlc');
 });
 
-test('the bound on the depth leaves the verdict open', { tags: 'full' }, () => {
-  expect(check('Deep.tla', '--config', 'Plain.cfg', '--engine', 'embedded').code).toBe(3);
+test('a search without an end leaves the verdict open', { tags: 'full' }, () => {
+  expect(check('Deep.tla', '--config', 'Plain.cfg', '--timeout', '1s')).toMatchObject({ code: 3, stdout: expect.stringMatching(/embedded error/) });
+});
+
+test('what the embedded engine lacks is refused by name, with the remedy', () => {
+  const { code, stdout } = check('Random.tla', '--config', 'Plain.cfg', '--engine', 'embedded');
+  expect(code).toBe(2);
+  expect(stdout).toMatch(/Random.tla:4:13: the embedded model checker lacks RandomElement\n +--engine tlc checks the module with TLC/);
 });
 
 describe.skipIf(tlcPlace === undefined)('with TLC', () => {
   test('TLC gets what the embedded engine refuses', { tags: 'full' }, () => {
-    const { code, stdout } = check('Counter.tla', '--config', 'Replaced.cfg');
-    expect(code).toBe(1);
-    expect(stdout).toMatch(/^ ✗ Replaced +tlc +violated /m);
+    const { code, stdout } = check('Random.tla', '--config', 'Plain.cfg');
+    expect(code).toBe(0);
+    expect(stdout).toMatch(/^ ✓ Plain +tlc +holds /m);
   });
 
-  test('modules beside it, a constraint and symmetry are given to TLC, whose jar may have a relative path', { tags: 'full' }, () => {
+  test('modules beside it, a constraint and symmetry are given to both engines, and TLC's jar may have a relative path', { tags: 'full' }, () => {
     copyFileSync(tlcPlace?.jar ?? '', join(folder, 'tlc.jar'));
-    const { code, stdout } = check('Tickets.tla', '--tlc-jar', 'tlc.jar');
+    const { code, stdout } = check('Tickets.tla', '--engine', 'both', '--tlc-jar', 'tlc.jar');
     expect(code).toBe(1);
     expect(stdout).toMatch(/^ ✗ Tickets +tlc +violated Free /m);
-    expect(stdout).toMatch(/3 Take\n +held = \{a, b\}\n +last = 2\n/);
-  });
-
-  test('TLC gets a model with which the embedded engine reaches a bound', { tags: 'full' }, () => {
-    expect(check('Counter.tla', '--timeout', '1ms').stdout).toMatch(/^ ✗ Counter +tlc +error .*TLC did not finish/m);
+    expect(stdout.match(/3 Take\(b\)\n +held = \{a, b\}\n +last = 2\n/g)).toHaveLength(2);
+    expect(stdout).not.toContain('disagree');
   });
 
   test.each(['library', 'doubles.jar', 'newer.jar'])('modules are found in the library %s', { tags: 'full' }, (path) => {
@@ -187,7 +190,7 @@ describe.skipIf(tlcPlace === undefined)('with TLC', () => {
   });
 
   test('a violated temporal property is printed with the states that repeat', { tags: 'full' }, () => {
-    const { code, stdout } = check('Counter.tla', '--config', 'Done.cfg');
+    const { code, stdout } = check('Counter.tla', '--config', 'Done.cfg', '--engine', 'tlc');
     expect(code).toBe(1);
     expect(stdout).toMatch(/^ ✗ Done +tlc +liveness .* a temporal property does not hold$/m);
     expect(stdout).toMatch(/4 Up\n +x = 3\n +and back to state 2 by Reset, again and again\n/);

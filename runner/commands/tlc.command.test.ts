@@ -32,6 +32,8 @@ Movable == state # "jammed"
   'Counter.tla':
     "---- MODULE Counter ----\nEXTENDS Naturals\nVARIABLE n\nInit == n = 0\nAdd == n' = n + 1\nNext == Add\nSmall == n < 9\n====",
   'Counter.cfg': 'INIT Init\nNEXT Next\nCONSTRAINT Small\n',
+  'Random.tla': '---- MODULE Random ----\nEXTENDS Counter, TLC\nStart == n = RandomElement({0})\n====',
+  'Random.cfg': 'INIT Start\nNEXT Next\n',
   'gate.js': 'for (const step of process.argv.slice(2)) console.log(step);',
   'gate.sim.js': `import { simulation } from 'kelpie-dst';
 const mapping = {
@@ -49,6 +51,7 @@ const counting = (chance) => (sim) =>
     for (let n = 1; n <= 3; n++) console.log(JSON.stringify({ action: 'Add', state: { n: n === 3 && Math.random() < chance ? 2 : n } }));
   }).finished;
 export const counts = simulation('counts', { specs: [{ module: './Counter.tla' }] }, counting(0));
+export const refused = simulation('refused', { specs: [{ module: './Random.tla' }] }, counting(0));
 export const miscounts = simulation('miscounts', { specs: [{ module: './Counter.tla' }] }, counting(0.2));
 const logged = { specs: [{ module: './Gate.tla' }] };
 export const blocks = simulation('blocks', logged, printing('{"action":"Open"}', '{"action":"Jam"}'));
@@ -82,10 +85,10 @@ describe.skipIf(tlcPlace === undefined)('with TLC', () => {
     expect(JSON.parse(stdout)).toMatchObject({ verdict: 'pass', tlc: { specs: [{ module: 'Gate', result: 'confirmed', steps: 2 }] } });
   });
 
-  test('a replay has TLC check an invariant that does not hold in the whole graph, without the flag', { tags: 'full' }, () => {
+  test('a replay checks an invariant that does not hold in the whole graph', { tags: 'full' }, () => {
     const { status, stdout } = kelpie('replay 1 --scenario jams');
     expect(status).toBe(1);
-    expect(stdout).toMatch(/TLC rejects Jam, because it violates Movable \(Gate.tla:8\)/);
+    expect(stdout).toMatch(/the spec forbids Jam, because it violates Movable \(Gate.tla:8\)/);
   });
 
   test('fails a run whose steps TLC rejects and the graph accepts', { tags: 'full' }, () => {
@@ -114,7 +117,7 @@ describe.skipIf(tlcPlace === undefined)('with TLC', () => {
   });
 
   test.each(['run --seed 1', 'storm --seeds 2 --workers 1'])('%s is undecided if TLC is killed', (command) => {
-    const result = kelpie(`${command} --scenario counts`, { JAVA_HOME: join(folder, 'killed') });
+    const result = kelpie(`${command} --scenario counts --tlc`, { JAVA_HOME: join(folder, 'killed') });
     expect(result).toMatchObject({ status: 3, stdout: expect.stringContaining('SIGKILL') });
   });
 
@@ -126,11 +129,16 @@ describe.skipIf(tlcPlace === undefined)('with TLC', () => {
     }
   });
 
-  test('a spec without a graph is wrong usage without Java', () => {
-    const result = kelpie('run --scenario counts --seed 1', { JAVA_HOME: join(folder, 'nowhere') });
-    expect(result).toMatchObject({
+  test('a spec without a graph needs no Java', () => {
+    const storm = kelpie('storm --scenario miscounts --seeds 30 --workers 1 --no-shrink', { JAVA_HOME: join(folder, 'nowhere') });
+    expect(storm).toMatchObject({ status: 1, stdout: expect.stringMatching(/it has n = 2,\s+and\s+the\s+spec/) });
+  });
+
+  test('TLC takes a spec that the evaluator refuses, which is wrong usage without Java', { tags: 'full' }, () => {
+    expect(kelpie('run --scenario refused --seed 1').status).toBe(0);
+    expect(kelpie('run --scenario refused --seed 1', { JAVA_HOME: join(folder, 'nowhere') })).toMatchObject({
       status: 2,
-      stderr: expect.stringMatching(/runs need TLC for the spec (Counter|Gate), .*install a Java runtime/s),
+      stderr: expect.stringMatching(/runs need TLC for the spec Random, .*lacks RandomElement.*install a Java runtime/s),
     });
   });
 

@@ -121,8 +121,7 @@ export class RunSpecs implements RunConformance {
     const own = this.#recorded.flatMap((one) => caveatsOf(one, this.#isAsked || this.#followed().includes(one)));
     const caveats = [...(simulated.caveats ?? []), ...own].sort((a, b) => (a.id < b.id ? -1 : 1));
     const run = own.length === 0 ? simulated : { ...simulated, caveats };
-    if (!awaitsSteps(run.verdict) && !explains) return run;
-    const judgements = await this.#evaluate(this.#evaluated(), signal);
+    const judgements = await this.#evaluate(awaitsSteps(run.verdict) || explains ? this.#evaluated() : [], signal);
     // Where the evaluator has no verdict, that of a TLC that was asked for counts alone.
     const counted = judgements.filter((one) => !this.#isAsked || followedOf(one).result !== 'undecided');
     return this.#after(run, counted, await this.#evaluate(this.#diverged(run), signal));
@@ -159,15 +158,12 @@ export class RunSpecs implements RunConformance {
       const { reason: _reason, thrown: _thrown, assertion: _assertion, isUnhandledRejection: _isRejection, ...rest } = run;
       return { ...rest, spec, ...after } as R;
     }
-    const unexplained = [...judgements, ...reasons].filter(({ module }) => run.spec[module]?.evaluated?.result !== 'rejected');
-    return {
-      ...run,
-      spec,
-      violations: withReasons(
-        run.violations,
-        unexplained.flatMap((one) => violationsOf(one, this.#eventOf)),
-      ),
-    };
+    let { violations } = run;
+    for (const judgement of [...judgements, ...reasons]) {
+      if (run.spec[judgement.module]?.evaluated?.result !== 'rejected')
+        violations = withReasons(violations, violationsOf(judgement, this.#eventOf), judgement.engine);
+    }
+    return { ...run, spec, violations };
   }
 
   /** A graph knows that a step is missing, but not why. */
@@ -232,17 +228,23 @@ export class RunSpecs implements RunConformance {
   }
 }
 
-/** A rejection of the same step joins the expectation, which is no part of a failure's id. Those of other specs follow. */
-function withReasons(violations: readonly Violation[], rejections: readonly Violation[]): readonly Violation[] {
+/**
+ * The evaluator's words for what was seen replace those of the graph, and TLC's join them. Neither changes the failure's id. Rejections in other specs
+ * follow.
+ */
+function withReasons(
+  violations: readonly Violation[],
+  rejections: readonly Violation[],
+  engine: SpecJudgement['engine'],
+): readonly Violation[] {
   const explained = violations.map((violation) => {
     const same = rejections.find(({ invariant, event }) => invariant === violation.invariant && event === violation.event);
     if (same === undefined) return violation;
-    const reason = same.seen.replace(`${same.sentence}: `, '');
-    return {
-      ...violation,
-      ...(same.sentence && { sentence: same.sentence }),
-      expected: `${violation.expected}. ${reason.charAt(0).toUpperCase()}${reason.slice(1)}`,
-    };
+    const { sentence, seen } = same;
+    const worded = { ...violation, ...(sentence && { sentence }) };
+    if (engine === 'tlc') return { ...worded, expected: `${violation.expected}. ${seen.replace(`${sentence}: `, '')}` };
+    // A mistake of the mapping has no place in the spec, and keeps its remedy.
+    return violation.spec === undefined ? violation : { ...worded, seen, seenInIds: violation.seenInIds ?? violation.seen };
   });
   return [...explained, ...rejections.filter(({ invariant }) => violations.every((one) => one.invariant !== invariant))];
 }

@@ -9,6 +9,7 @@ import { specOf } from './model-checkers/model-file.js';
 import { mappingOf } from './spec-mapping.js';
 import { checkTrace } from './traces/check-trace.js';
 import { InstanceRecorder } from './traces/instance-recorder.js';
+import { checkSeeds } from '../testing/check-seeds.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'kelpie-dst-spec-mapping-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -65,6 +66,27 @@ describe('the option specs', () => {
     await expect(check(printing(['a On']), { seeds: 1, specs: own })).rejects.toThrow('has the spec Lamp twice');
   });
 
+  const sharedModules = { label: 'lamp', hasUsedRandomness: () => false, kept: () => [] };
+
+  test('blames no kept state for a step that is always forbidden', async () => {
+    const failure = await checkSeeds(printing(['a Off']), { seeds: 1 }, {}, { sharedModules });
+    expect(failure?.run.violations[0]?.seen).toMatch(/^the spec forbids Off, because .* is false/);
+    expect(failure?.keptState).toBeUndefined();
+  });
+
+  test('fails a test in which only the run before the seeds has a forbidden step', async () => {
+    let first: number | undefined;
+    const early = simulation('lamp', { specs }, (sim) => {
+      const own = Math.random();
+      first ??= own;
+      return sim.host('lamp', () => console.log(own === first ? 'a Off' : 'a On')).finished;
+    });
+    expect(await checkSeeds(early, { seeds: 2 }, {}, { sharedModules })).toMatchObject({
+      isFirst: true,
+      run: { verdict: 'spec-divergence' },
+    });
+  });
+
   test('is checked by simulate', async () => {
     const scenario = printing(['a Off']);
     expect((await simulate(draw(1, scenario), { scenario })).run.verdict).toBe('spec-divergence');
@@ -78,7 +100,7 @@ describe('the option specs', () => {
   ])('is refused: %#', (wrong, message) => expect(() => printing([], { specs: wrong as never })).toThrow(message));
 });
 
-describe.skipIf(tlc === undefined)('a spec without a state graph, in a test', { tags: 'slow' }, () => {
+describe('a spec without a state graph, in a test', { tags: 'slow' }, () => {
   const module = moduleOf(
     'Tally',
     "EXTENDS Naturals\nVARIABLE n\nInit == n = 0\nAdd == n' = n + 1\nNext == Add\nSmall == n < 3",

@@ -28,6 +28,7 @@ import { hasFirstRunFailed } from '../../src/simulation-api/discovery.js';
 import type { Shrunk } from '../campaigns/shrink/shrinking.js';
 import { versionsAlone } from '../campaigns/explain/versions-alone.js';
 import { counted } from '../../reports/text.js';
+import { isUndecided } from '../../reports/cross-check.js';
 import { explain } from '../../reports/explain.js';
 import { currentOrigin } from '../files/current-origin.js';
 import type { FaultName } from '../../src/core/fault-ids.js';
@@ -207,14 +208,23 @@ export async function checkSeeds(
   if (failure !== undefined) {
     if (first?.verdict !== 'pass' || sharedModules === undefined || SPOILING.includes(failure.run.verdict)) return failure;
     const { run: again } = await runHere(first.case, { scenario, faults: allFaults });
-    const isPoisoned = failsAlike(verdictOf(again), verdictOf(failure.run));
+    // No spec has judged the first run, so what one finds now may have been there all along.
+    const isOfSpec = again.verdict === 'spec-divergence' || isUndecided(again);
+    const isPoisoned = !isOfSpec && failsAlike(verdictOf(again), verdictOf(failure.run));
     return isPoisoned ? { ...failure, keptState: passedAtFirst(sharedModules) } : failure;
   }
   // A test may assert or await its faults, unless it is a workload. Each seed has a caveat about that run.
   const mayNeedFaults = asksForFaults(options.faults ?? scenario.faults) && modeOf(scenario).phasesLedBy !== 'client';
   if (first === undefined || mayNeedFaults || (first.verdict !== 'pass' && !hasFirstRunFailed(first))) return undefined;
-  const ofFirst = await failureOf(first, scenario, false, true, context);
+  const ofFirst = await failureOf(await withSpecs(first, scenario), scenario, false, true, context);
   return ofFirst && { seed: seeds.find((entry) => !isCaseFile(entry)) ?? 0, tried: seeds.length, isFirst: true, ...ofFirst };
+}
+
+/** The run before the seeds is not checked against specs. Its repetition takes its place if that has a forbidden step. */
+async function withSpecs(first: Run, scenario: Scenario): Promise<Run> {
+  if (first.verdict !== 'pass' || (scenario.specs ?? []).length === 0) return first;
+  const { run } = await runHere(first.case, { scenario, faults: allFaults });
+  return run.verdict === 'spec-divergence' && run.violations.some(({ spec }) => spec !== undefined) ? run : first;
 }
 
 async function failureOfGiven(

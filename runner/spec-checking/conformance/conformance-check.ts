@@ -143,7 +143,7 @@ class Part implements Instances {
     } catch (error) {
       if (this.#source.mapping.model === undefined || this.#event === undefined) throw error;
       this.isBeyondGraph = error instanceof BeyondGraph;
-      this.mistake = mistakeOf(this.module, this.#event, error);
+      this.mistake = mistakeOf(this.#source.mapping, this.#event, error);
     }
   }
 
@@ -229,13 +229,22 @@ class Part implements Instances {
   }
 }
 
-export function mistakeOf(module: string, { body, text, at, node, index }: TraceEvent, error: unknown): Violation {
-  const statement = `The mapping translates every event that it reads into steps of the spec ${module}.`;
+export function mistakeOf(
+  { module, readsLog = false }: Pick<Mapping, 'module' | 'readsLog'>,
+  { body, text, at, node, index }: TraceEvent,
+  error: unknown,
+): Violation {
+  const statement = readsLog
+    ? `Every logged step is one of the spec ${module}.`
+    : `The mapping translates every event that it reads into steps of the spec ${module}.`;
+  const seen = `an error at the event ${body.type}${text === undefined ? '' : ` '${text}'`}: ${error instanceof Error ? error.message : String(error)}`;
+  const remedy = (mistaken: string): string => `${seen}; correct ${mistaken}, or add the step to the spec or its constants`;
   return {
     invariant: module,
     statement,
-    expected: `a step of ${module}, or an event that the mapping skips`,
-    seen: `an error at the event ${body.type}${text === undefined ? '' : ` '${text}'`}: ${error instanceof Error ? error.message : String(error)}; correct the mapping, or add the step to the spec or its constants`,
+    expected: `a step of ${module}${readsLog ? '' : ', or an event that the mapping skips'}`,
+    seen: remedy(readsLog ? 'the logged step' : 'the mapping'),
+    ...(readsLog && { seenInIds: remedy('the mapping') }),
     atMicros: at,
     nodes: node === '' ? [] : [node],
     event: index,

@@ -6,7 +6,7 @@ import { formatValue } from '../model-checkers/tla-value.js';
 import { type Bindings, NO_BINDINGS, type State } from './machine.js';
 import { plainOf } from './plain-values.js';
 import type { Behaviour, Program } from './program.js';
-import { bodyOf, LEVEL, originalOf, type Term, type TermOf } from './terms.js';
+import { bodyOf, LEVEL, originalOf, sourceOf, type Term, type TermOf } from './terms.js';
 import { EvaluationError } from './values.js';
 
 /** A part of `Next`, with values for the names that are bound around it. */
@@ -25,6 +25,9 @@ function isList(term: Term, passes: (term: Term) => boolean): boolean {
   return passes(term) && (term.kind === 'exists' ? isList(partOf(term, -1), passes) : isCall(term));
 }
 
+/** A call that adds arguments of its own is a part of the action around it. PlusCal writes one with only `self` for a label. */
+const isDividable = ({ kind, parts }: Term): boolean => kind !== 'call' || parts.every(({ place }) => sourceOf(place) === 'self');
+
 /** The action of `[][Next]_vars` is only the name of the next-state relation. */
 function relationOf({ next }: Behaviour, { config }: Program): Term {
   return (config.specification !== undefined && isCall(next) && next.parts.length === 0 && bodyOf(originalOf(next.definition))) || next;
@@ -37,13 +40,7 @@ function eachDisjunct(program: Program, { term, bindings }: Disjunct, isDeep: bo
   if (term.kind === 'exists') return program.expressions.choices(term)(bindings, (own) => inner(partOf(term, -1), own));
   const body = isDeep && isCall(term) ? bodyOf(term.definition) : undefined;
   const isAction = (part: Term): boolean => program.levels.of(part) === LEVEL.action;
-  if (
-    !isCall(term) ||
-    body === undefined ||
-    (body.kind !== 'or' && body.parts.length > 0 && body.kind !== 'exists') ||
-    !isList(body, isAction)
-  )
-    return visit({ term, bindings });
+  if (!isCall(term) || body === undefined || !isDividable(body) || !isList(body, isAction)) return visit({ term, bindings });
   return inner(body, program.expressions.entry(term)(bindings));
 }
 

@@ -73,7 +73,11 @@ export class Program {
   formula(name: string, levelMax: number, names?: Names): Term {
     const definition = this.definition(name, names);
     const body = definition?.arities.length === 0 ? bodyOf(originalOf(definition)) : undefined;
-    if (body === undefined) throw this.#wrong(`the module has no definition ${name} without parameters`);
+    if (body === undefined) {
+      const isPlusCal = /--(?:fair\s+)?algorithm\b/.test(this.model.source) && this.machine.variables.length === 0;
+      const remedy = isPlusCal ? '; translate its PlusCal algorithm to TLA+ first' : '';
+      throw this.#wrong(`the module has no definition ${name} without parameters${remedy}`);
+    }
     if (this.levels.of(body) > levelMax) throw this.#wrong(`${name} must be a formula about ${LEVEL_NAMES[levelMax]}`);
     if (levelMax < LEVEL.temporal) refuseLacking([body]);
     return body;

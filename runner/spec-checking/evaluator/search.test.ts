@@ -155,7 +155,8 @@ test('a step of a PlusCal process is named after its label', () => {
 Init == pc = [p \in 1..2 |-> "try"]
 try(self) == pc[self] = "try" /\ pc' = [pc EXCEPT ![self] = "cs"]
 cs(self) == pc[self] = "cs" /\ pc' = [pc EXCEPT ![self] = "try"]
-proc(self) == try(self) \/ cs(self)
+enter(self) == try(self)
+proc(self) == enter(self) \/ cs(self)
 Next == \E self \in 1..2 : proc(self)
 Alone == pc # <<"cs", "cs">>`;
   expect(checked(modelOf(body, `${STEPS} INVARIANT Alone`)).trace.map(({ action }) => action?.label)).toEqual([
@@ -163,6 +164,17 @@ Alone == pc # <<"cs", "cs">>`;
     'try(1)',
     'try(2)',
   ]);
+});
+
+test('an action property under \\A is violated by a step, and not by a cycle', () => {
+  const rising = (next) => `VARIABLE x\nInit == x = <<0, 0>>\nNext == x' = ${next}\nRises == \\A n \\in 1..2 : [][x'[n] >= x[n]]_x`;
+  expect(checked(modelOf(rising('<<1, 1>>'), `${STEPS} PROPERTY Rises`)).verdict).toBe('holds');
+  const falling = checked(modelOf(rising('<<1, 1 - x[2]>>'), `${STEPS} PROPERTY Rises`));
+  expect(falling).toMatchObject({ verdict: 'violated', invariant: 'Rises', depth: 3 });
+});
+
+test('PlusCal that is not translated gets its remedy', () => {
+  expect(() => checked(modelOf('(* --algorithm A begin skip end algorithm *)', 'SPECIFICATION Spec'))).toThrow('translate its PlusCal');
 });
 
 test('BagOfAll, which TLC 2.15 cannot evaluate, adds up the copies', () => {

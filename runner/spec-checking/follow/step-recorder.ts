@@ -53,7 +53,7 @@ export class StepRecorder implements WatchfulInstances, ValueSteps {
     try {
       this.#observer.observe(event);
     } catch (error) {
-      this.mistake = mistakeOf(this.mapping.module, event, error);
+      this.mistake = mistakeOf(this.mapping, event, error);
     }
   }
 
@@ -62,7 +62,7 @@ export class StepRecorder implements WatchfulInstances, ValueSteps {
     if (line.includes('null') && !this.#fitting.has(line)) this.#refuseAmbiguous(line);
     if (still !== undefined && this.#event !== undefined) {
       const error = `TLC cannot evaluate the function still of '${key}'; give the step a state instead, as in { state: { cash: 1 } }`;
-      this.unreadable ??= mistakeOf(this.mapping.module, this.#event, error);
+      this.unreadable ??= mistakeOf(this.mapping, this.#event, error);
       return;
     }
     if (steps.length === 0) throw new RangeError(`the observation '${key}' has neither steps nor a condition`);

@@ -63,7 +63,7 @@ test('a violated model and one that cannot be checked have a note', async () => 
     liveness: [],
   };
   expect(await checkSpecs([broken], 'embedded')).toMatchObject([
-    { verdict: 'violated', ok: false, invariant: 'Small', note: 'every invariant must hold, but Small fails after Up' },
+    { verdict: 'violated', ok: false, invariant: 'Small', note: 'every invariant and property must hold, but Small fails after Up' },
     { verdict: 'error', ok: false, note: expect.stringContaining('Nope') as string },
   ]);
 });

@@ -137,7 +137,8 @@ function unexpected(about: { readonly expected: string; readonly expectedInvaria
   if (about.expectedInvariant === null && result.verdict === 'liveness') return 'a temporal property does not hold';
   if (about.expectedInvariant === null && result.verdict === 'deadlock')
     return 'no step is possible in the last state; CHECK_DEADLOCK FALSE in the configuration allows that';
-  const expected = about.expectedInvariant === null ? 'every invariant must hold' : `${about.expectedInvariant} must be violated`;
+  const expected =
+    about.expectedInvariant === null ? 'every invariant and property must hold' : `${about.expectedInvariant} must be violated`;
   const last = result.trace.at(-1)?.action?.label;
   const seen =
     result.verdict === 'holds'

@@ -1,6 +1,6 @@
 /** Shows a counterexample as its states, each with what changed. */
 import type { CheckResult } from './model-checker.js';
-import { formatValue, valueText } from './tla-value.js';
+import { shownValue, valueText } from './tla-value.js';
 import type { TlaState } from '../../../src/core/tla.js';
 
 /** A state of a counterexample as plain JSON. */
@@ -38,7 +38,7 @@ export function errorTraceText({ states, backTo, backBy }: ErrorTrace): string {
     `  ${String(at + 1).padStart(3)} ${at === 0 ? 'initial state' : (action ?? 'a step without a name')}`,
     ...(changed.length === 0
       ? ['        nothing changes']
-      : changed.map((name) => `        ${name} = ${formatValue(state[name] ?? false)}`)),
+      : changed.map((name) => `        ${name} = ${shownValue(state[name] ?? false)}`)),
   ]);
   if (backTo === states.length - 1 && backBy === null) lines.push('      and nothing happens any more');
   else if (backTo !== null) lines.push(`      and back to state ${backTo + 1}${backBy === null ? '' : ` by ${backBy}`}, again and again`);
