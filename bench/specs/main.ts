@@ -1,13 +1,12 @@
 /**
  * `npm run bench:specs -- OTHER`: the CPU time of checking three models, beside TLC and the release in the directory OTHER, and that of a storm
- * whose spec has no state graph. All take turns. It needs Java and TLC.
+ * whose spec has no state graph. It needs Java and TLC.
  */
 import { join, resolve } from 'node:path';
-import { median, nodeCpuMs } from '../bench.js';
+import { nodeCpuMs } from '../bench.js';
 
-const TURNS = 3;
 const MODELS = ['checkpoint/KelpieCheckpoint', 'actor-state/KelpieActorState', 'cluster-membership/KelpieClusterMembership'];
-const STORM = 'storm --scenario ./examples/raft/raft-spec.sim.ts --seeds 200 --workers 1';
+const STORM = 'storm --scenario ./examples/raft/raft-spec.sim.ts --seeds 300 --workers 1';
 
 const [named] = process.argv.slice(2);
 if (named === undefined) {
@@ -17,14 +16,14 @@ if (named === undefined) {
 const own = join(import.meta.dirname, '../../..');
 const other = resolve(named);
 
-/** The median seconds of each command, which is a release and its arguments. */
-function secondsOf(commands: Record<string, readonly [string, readonly string[]]>): Record<string, number> {
-  const sides = Object.entries(commands);
-  const turns = Array.from({ length: TURNS }, () =>
-    sides.map(([, [release, args]]) => nodeCpuMs(release, ['dist/runner/cli.js', ...args])),
+/** The seconds of each command, which is a release and its arguments. */
+const secondsOf = (commands: Record<string, readonly [string, readonly string[]]>): Record<string, number> =>
+  Object.fromEntries(
+    Object.entries(commands).map(([side, [release, args]]) => [
+      side,
+      Math.round(nodeCpuMs(release, ['dist/runner/cli.js', ...args]) / 100) / 10,
+    ]),
   );
-  return Object.fromEntries(sides.map(([side], at) => [side, Math.round(median(turns.map((turn) => turn[at] ?? Number.NaN)) / 100) / 10]));
-}
 
 const checks = MODELS.map((model) => {
   const check = ['spec', 'check', join(own, 'specs', `${model}.tla`), '--engine'];

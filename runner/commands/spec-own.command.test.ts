@@ -144,7 +144,10 @@ test('a failed Assert is not blamed on the engine', { tags: 'full' }, () => {
 });
 
 test('a search without an end leaves the verdict open', { tags: 'full' }, () => {
-  expect(check('Deep.tla', '--config', 'Plain.cfg', '--timeout', '1s')).toMatchObject({ code: 3, stdout: expect.stringMatching(/embedded error/) });
+  expect(check('Deep.tla', '--config', 'Plain.cfg', '--timeout', '1s')).toMatchObject({
+    code: 3,
+    stdout: expect.stringMatching(/embedded error/),
+  });
 });
 
 test('what the embedded engine lacks is refused by name, with the remedy', () => {
@@ -160,7 +163,9 @@ describe.skipIf(tlcPlace === undefined)('with TLC', () => {
     expect(stdout).toMatch(/^ ✓ Plain +tlc +holds /m);
   });
 
-  test('modules beside it, a constraint and symmetry are given to both engines, and TLC's jar may have a relative path', { tags: 'full' }, () => {
+  test('modules beside it, a constraint and symmetry are given to both engines, and the jar may have a relative path', {
+    tags: 'full',
+  }, () => {
     copyFileSync(tlcPlace?.jar ?? '', join(folder, 'tlc.jar'));
     const { code, stdout } = check('Tickets.tla', '--engine', 'both', '--tlc-jar', 'tlc.jar');
     expect(code).toBe(1);

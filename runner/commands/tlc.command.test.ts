@@ -34,6 +34,8 @@ Movable == state # "jammed"
   'Counter.cfg': 'INIT Init\nNEXT Next\nCONSTRAINT Small\n',
   'Random.tla': '---- MODULE Random ----\nEXTENDS Counter, TLC\nStart == n = RandomElement({0})\n====',
   'Random.cfg': 'INIT Start\nNEXT Next\n',
+  'refused.js': `import { simulation } from 'kelpie-dst';
+export default simulation('refused', { specs: [{ module: './Random.tla' }] }, (sim) => sim.host('a', () => console.log('{"action":"Add"}')).finished);`,
   'gate.js': 'for (const step of process.argv.slice(2)) console.log(step);',
   'gate.sim.js': `import { simulation } from 'kelpie-dst';
 const mapping = {
@@ -51,7 +53,6 @@ const counting = (chance) => (sim) =>
     for (let n = 1; n <= 3; n++) console.log(JSON.stringify({ action: 'Add', state: { n: n === 3 && Math.random() < chance ? 2 : n } }));
   }).finished;
 export const counts = simulation('counts', { specs: [{ module: './Counter.tla' }] }, counting(0));
-export const refused = simulation('refused', { specs: [{ module: './Random.tla' }] }, counting(0));
 export const miscounts = simulation('miscounts', { specs: [{ module: './Counter.tla' }] }, counting(0.2));
 const logged = { specs: [{ module: './Gate.tla' }] };
 export const blocks = simulation('blocks', logged, printing('{"action":"Open"}', '{"action":"Jam"}'));
@@ -135,8 +136,8 @@ describe.skipIf(tlcPlace === undefined)('with TLC', () => {
   });
 
   test('TLC takes a spec that the evaluator refuses, which is wrong usage without Java', { tags: 'full' }, () => {
-    expect(kelpie('run --scenario refused --seed 1').status).toBe(0);
-    expect(kelpie('run --scenario refused --seed 1', { JAVA_HOME: join(folder, 'nowhere') })).toMatchObject({
+    expect(kelpie('run --scenario ./refused.js --seed 1').status).toBe(0);
+    expect(kelpie('run --scenario ./refused.js --seed 1', { JAVA_HOME: join(folder, 'nowhere') })).toMatchObject({
       status: 2,
       stderr: expect.stringMatching(/runs need TLC for the spec Random, .*lacks RandomElement.*install a Java runtime/s),
     });
