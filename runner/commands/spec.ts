@@ -135,7 +135,7 @@ async function check(args: CheckArguments, signal: AbortSignal): Promise<number>
     ...(args['tlc-jar'] === undefined ? {} : { jar: args['tlc-jar'] }),
     library: isOwn ? await libraryOf(args.library ?? []) : [],
   };
-  const lines = new ProgressLines(args.json === true, { isSearch: true });
+  const lines = new ProgressLines(args.json, { isSearch: true });
   const onProgress: CheckAllOptions['onProgress'] = (config, { states, waiting, depth }) =>
     lines.doing(() => `${config}: ${grouped(states)} states, depth ${depth}, ${grouped(waiting)} still to explore`);
   // Only time and memory limit a check.

@@ -9,6 +9,7 @@ import { specOf } from './model-checkers/model-file.js';
 import { mappingOf } from './spec-mapping.js';
 import { checkTrace } from './traces/check-trace.js';
 import { InstanceRecorder } from './traces/instance-recorder.js';
+import { embeddedChecker } from './model-checkers/embedded.js';
 import { checkSeeds } from '../testing/check-seeds.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'kelpie-dst-spec-mapping-'));
@@ -172,4 +173,14 @@ describe.each(tlc === undefined ? (['embedded'] as const) : (['embedded', 'tlc']
       { verdict: 'violated', violation: { invariant: 'Safe', instance: 'b', observation: 'Fall', event: 1 } },
     ]);
   });
+});
+
+test('a state graph tells the strings of a configuration from its model values, which fit any type', async () => {
+  const module = moduleOf(
+    'Tags',
+    "CONSTANTS Tags, None\nVARIABLE tag\nInit == tag = None\nSet(t) == t \\in STRING /\\ None # 1 /\\ tag' = t\nNext == \\E t \\in Tags \\cup {None} : Set(t)",
+    'INIT Init\nNEXT Next\nCONSTANTS Tags = {"a"} None = None',
+  );
+  const graph = await embeddedChecker.graph(mappingOf('the test', { module }).model);
+  expect(graph.enabled(0).map((action) => graph.actions[action]?.label)).toEqual(['Set("a")']);
 });

@@ -8,12 +8,12 @@ import type { Model } from '../../src/core/tla.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { checkSpec } from '../../src/simulation-api/given-specs.js';
 import { definitionsOf } from './follow/definitions.js';
-import { MODEL_VALUE } from './follow/followed-spec.js';
+import { MODEL_VALUE, modelValuesIn } from './follow/followed-spec.js';
 import { loggedSteps, withCheckedState } from './logged-steps.js';
 import { joinedModel } from './model-checkers/joined-model.js';
 import { ModelCheckError } from './model-checkers/model-check-error.js';
 import { readModel } from './model-checkers/model-file.js';
-import { NAMES_ARE_STRINGS, parseConfig } from './model-checkers/tla-config.js';
+import { parseConfig, quotedNamesTag } from './model-checkers/tla-config.js';
 
 /** The mapping of each result of `loadSpec`. */
 export const loadedMappings = new WeakMap<object, Mapping>();
@@ -65,7 +65,7 @@ function withStrings(model: Model): Model {
   const { specification, init, next, constants, searchOptions } = parseConfig(model.config, model.configName);
   const quoted = constants.map((line) => line.replaceAll(MODEL_VALUE, (all, value?: string) => (value === undefined ? all : `"${value}"`)));
   const config = [
-    NAMES_ARE_STRINGS,
+    quotedNamesTag([...new Set(modelValuesIn(constants.join('\n')))]),
     ...(specification === undefined ? [`INIT ${init ?? 'Init'}`, `NEXT ${next ?? 'Next'}`] : [`SPECIFICATION ${specification}`]),
     ...(quoted.length === 0 ? [] : ['CONSTANTS', ...quoted.map((line) => `    ${line}`)]),
     'CHECK_DEADLOCK FALSE',

@@ -14,15 +14,15 @@ export type Assignment = { readonly name: string; readonly module: string | unde
 const TOKEN = /"(?:[^"\\]|\\.)*"|<-|-?\w+|\S/g;
 
 /** Throws ModelCheckError. */
-export function assignmentsOf({ constants, namesAreStrings }: TlaConfig, configName: string, atoms: Atoms): readonly Assignment[] {
+export function assignmentsOf({ constants, quotedNames }: TlaConfig, configName: string, atoms: Atoms): readonly Assignment[] {
   const tokens: string[] = [...(constants.join('\n').match(TOKEN) ?? [])];
   const wrong = (message: string): ModelCheckError => new ModelCheckError('config', `${configName}: ${message}`);
   const skip = (text: string): boolean => tokens[0] === text && tokens.shift() !== undefined;
 
   function valueOf(name: string): Value {
     const token = tokens.shift() ?? '';
-    if (token.startsWith('"')) return atoms.string(unquoted(token), namesAreStrings === true ? 'named' : 'string');
-    if (/^\d+$/.test(token) || (namesAreStrings === true && /^-\d+$/.test(token))) return Number(token);
+    if (token.startsWith('"')) return atoms.string(unquoted(token), quotedNames?.includes(unquoted(token)) === true ? 'named' : 'string');
+    if (/^\d+$/.test(token) || (quotedNames !== undefined && /^-\d+$/.test(token))) return Number(token);
     if (token.startsWith('-')) throw wrong(`${name} gets a negative number, which TLC cannot read; define it in the module`);
     if (token === 'TRUE' || token === 'FALSE') return token === 'TRUE';
     if (/^\w+$/.test(token)) return atoms.modelValue(token);

@@ -108,7 +108,7 @@ const NATURALS: StandardModule['operators'] = {
   '..': plain((a, b) => interval(asNumber(a), asNumber(b))),
 };
 
-const isString = (value: Value): value is Atom => value instanceof Atom && value.kind !== 'model';
+const isString = (value: Value): value is Atom => value instanceof Atom && value.kind === 'string';
 
 /** An operator on sequences that TLC also applies to strings. */
 function onSequences(

@@ -242,7 +242,7 @@ export function hashOf(value: Value): number {
 /** The value as TLC's `ToString` writes it. */
 export function textOf(value: Value): string {
   if (typeof value !== 'object') return String(value).toUpperCase();
-  if (value instanceof Atom) return value.kind === 'model' ? value.text : JSON.stringify(value.text);
+  if (value instanceof Atom) return value.kind === 'string' ? JSON.stringify(value.text) : value.text;
   if (value instanceof SetValue) {
     const { lazy } = value;
     return lazy !== undefined && (value.isExplicit || !value.isEnumerable) ? lazy.text() : `{${value.items.map(textOf).join(', ')}}`;
@@ -251,7 +251,7 @@ export function textOf(value: Value): string {
   const texts = value.values.map(textOf);
   if (value.isSequence) return `<<${texts.join(', ')}>>`;
   const { items: keys } = value.domain;
-  if (keys.every((key) => key instanceof Atom && key.kind !== 'model'))
+  if (keys.every((key) => key instanceof Atom && key.kind === 'string'))
     return `[${keys.map((key, at) => `${(key as Atom).text} |-> ${texts[at]}`).join(', ')}]`;
   return `(${keys.map((key, at) => `${textOf(key)} :> ${texts[at]}`).join(' @@ ')})`;
 }

@@ -104,11 +104,11 @@ export async function explainAll(
   tlc: Tlc,
 ): Promise<readonly (Reason | undefined)[]> {
   const reasons = await probed(follower, instances, names, tlc);
-  const notOffered = instances.filter((_, at) => reasons[at]?.isNotOffered === true);
-  if (notOffered.length === 0 || follower.avoidsCopies) return reasons;
+  const unoffered = instances.filter((_, at) => reasons[at]?.isNotOffered === true);
+  if (unoffered.length === 0 || follower.avoidsCopies) return reasons;
   // With the logged arguments themselves, a conjunct may say what is wrong with them.
-  const closer = await probed({ ...follower, avoidsCopies: true }, notOffered, names, tlc);
-  return instances.map((lines, at) => closer[notOffered.indexOf(lines)] ?? reasons[at]);
+  const closer = await probed({ ...follower, avoidsCopies: true }, unoffered, names, tlc);
+  return instances.map((lines, at) => closer[unoffered.indexOf(lines)] ?? reasons[at]);
 }
 
 async function probed(

@@ -47,7 +47,7 @@ const OTHER: Conjunct = { kind: 'other', formula: '' };
 /** A model value among the constants of a configuration. Strings and replaced definitions are skipped. */
 export const MODEL_VALUE = /"[^"]*"|\w+\s*<-\s*(?:\[\s*\w+\s*\]\s*)?\w+|\b(?!TRUE\b|FALSE\b)([A-Za-z_]\w*)\b(?!\s*=)/g;
 
-const modelValuesIn = (text: string): readonly string[] => [...text.matchAll(MODEL_VALUE)].flatMap(([, name]) => name ?? []);
+export const modelValuesIn = (text: string): readonly string[] => [...text.matchAll(MODEL_VALUE)].flatMap(([, name]) => name ?? []);
 
 const REPLACEMENT = /(\w+)\s*<-\s*(?:\[\s*\w+\s*\]\s*)?(\w+)/g;
 

@@ -22,12 +22,12 @@ export interface TlaConfig {
   readonly expects?: string;
   /** `\* engine: tlc`: only TLC can check it. */
   readonly engine?: string;
-  /** It has the line `NAMES_ARE_STRINGS`. */
-  readonly namesAreStrings?: true;
+  /** Present if its model values were rewritten as strings: their names. The embedded engine still treats them as model values. */
+  readonly quotedNames?: readonly string[];
 }
 
-/** Marks a configuration whose model values were rewritten as strings. The embedded engine still compares them with any value. */
-export const NAMES_ARE_STRINGS = '\\* names: strings';
+/** The line of a configuration that lists its `quotedNames`. */
+export const quotedNamesTag = (names: readonly string[]): string => `\\* quoted: {${names.join(',')}}`;
 
 const SECTION =
   /^(SPECIFICATION|INIT|NEXT|INVARIANTS?|PROPERT(?:Y|IES)|CONSTANTS?|CHECK_DEADLOCK|SYMMETRY|CONSTRAINTS?|ACTION_CONSTRAINTS?|VIEW|ALIAS|POSTCONDITIONS?)\b/;
@@ -77,6 +77,7 @@ export function parseConfig(text: string, name: string): TlaConfig {
   if (!['TRUE', 'FALSE'].includes(one('CHECK_DEADLOCK') ?? 'TRUE'))
     throw new ModelCheckError('config', `${name}: CHECK_DEADLOCK must be TRUE or FALSE`);
   const tag = (word: string): string | undefined => new RegExp(`^\\\\\\*\\s*${word}:\\s*(\\S+)\\s*$`, 'm').exec(text)?.[1];
+  const quoted = tag('quoted');
   return {
     ...defined('specification', one('SPECIFICATION')),
     ...defined('init', one('INIT')),
@@ -93,7 +94,7 @@ export function parseConfig(text: string, name: string): TlaConfig {
     searchOptions: [...sections].flatMap(([section, lines]) => (SEARCH_OPTION.test(section) ? [`${section} ${lines.join(' ')}`] : [])),
     ...defined('expects', tag('expects')),
     ...defined('engine', tag('engine')),
-    ...(tag('names') === 'strings' && { namesAreStrings: true }),
+    ...(quoted !== undefined && { quotedNames: quoted.match(/\w+/g) ?? [] }),
   };
 }
 

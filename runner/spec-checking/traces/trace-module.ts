@@ -15,7 +15,7 @@ import { ModelCheckError } from '../model-checkers/model-check-error.js';
 import type { SpecConfig } from '../model-checkers/spec-catalogue.js';
 import type { StateGraph } from '../model-checkers/state-graph.js';
 import { followedSpec } from '../follow/followed-spec.js';
-import { NAMES_ARE_STRINGS } from '../model-checkers/tla-config.js';
+import { quotedNamesTag } from '../model-checkers/tla-config.js';
 import { joinedModel } from '../model-checkers/joined-model.js';
 import { graphStepsOf } from '../conformance/graph-steps.js';
 import { outlineOf } from '../model-checkers/tla/outline.js';
@@ -193,7 +193,7 @@ const assignment = (variables: readonly string[], state: TlaState | undefined): 
 
 const configText = ({ parsed }: SpecConfig, invariants: readonly string[], own: OwnName): string =>
   [
-    ...(parsed.namesAreStrings === true ? [NAMES_ARE_STRINGS] : []),
+    ...(parsed.quotedNames === undefined ? [] : [quotedNamesTag(parsed.quotedNames)]),
     `INIT ${own('TraceInit')}`,
     `NEXT ${own('TraceNext')}`,
     ...(parsed.constants.length === 0 ? [] : ['CONSTANTS', ...parsed.constants.map((constant) => `    ${constant}`)]),
