@@ -5,7 +5,7 @@ const S3_CLIENTS = ['@aws-sdk/client-s3', 'aws-sdk', 'minio'];
 const SQS_CLIENT = '@aws-sdk/client-sqs';
 export const AWS_CLIENTS: readonly string[] = [...S3_CLIENTS, SQS_CLIENT, '@aws-sdk/client-sns'];
 
-const WORDS = /(?:^|_)(?:AWS|S3|SQS|SNS|MINIO|R2|BUCKET)(?:_|$)|TOPIC_ARN$/;
+const WORDS = /(?:^|_)(?:AWS|S3|SQS|SNS|MINIO|R2|BUCKET)(?:_|$)|STORAGE_(?:END_?POINT|REGION|ACCESS|SECRET)|TOPIC_ARN$/;
 /** Without the client of SQS, a queue is one of Redis. */
 const WITH_QUEUES = new RegExp(`${WORDS.source}|(?:QUEUE|DLQ)_URL$`);
 /** Every program gets these from `aws()`. */

@@ -55,3 +55,12 @@ test('a consumer must cope with a message that comes again after a kill', async 
   expect(await searchWith('1')).toEqual([expect.stringMatching(/^error unsafe-recovery/)]);
   expect(await searchWith('')).toEqual([]);
 });
+
+test('a bucket is no cache', async () => {
+  const definition = { app, hosts: { aws: cloud(), provider: fake }, env: { SERVICE: 'checked upload' }, requests: { act: ['POST', '/'] } };
+  expect((await searchHere(definition, import.meta.filename, 'none')).notCompared).toEqual([]);
+});
+
+test('aws() has no limit of connections', async () => {
+  expect(await search('burst', { SERVICE: 'fails in a crowd' }, { aws: cloud() })).toEqual([]);
+});

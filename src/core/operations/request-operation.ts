@@ -15,6 +15,8 @@ const NOT_IN_NAME = /[^\w.:/$+@-]/g;
 const SHOWN_NAME = /(\/\S*) \([\w.:/$+@#-]+\)/g;
 const REQUEST = /^([A-Z]{3,7}) (\S+) HTTP\/1\.[01]\r\n((?:[^\r]+\r\n)*)\r\n/;
 const ROUTE = /^\S*(?: \S+)?/;
+/** The SDK adds it to requests of S3. */
+const NAME_IN_QUERY = /[?&]x-id=\w+$/;
 const CHUNK_SIZE = /^([\da-f]+)\r\n/i;
 
 function jsonIn(body: string): unknown {
@@ -64,7 +66,7 @@ export function operationBegunBy(start: string): RequestOperation | undefined {
 
 /** @param route a method and a path, which a body may follow */
 export const withOperation = (route: string, name: string | undefined): string =>
-  name === undefined ? route : route.replace(ROUTE, (start) => `${start} (${name})`);
+  name === undefined ? route : route.replace(ROUTE, (start) => `${start.replace(NAME_IN_QUERY, '')} (${name})`);
 
 /** Undoes `withOperation` within a longer string. */
 export const withoutOperations = (text: string): string => (text.includes(' (') ? text.replace(SHOWN_NAME, '$1') : text);

@@ -10,6 +10,9 @@ export const isToStore = ({ protocol }: Operation): boolean => storeKindNamed(pr
 
 export const isMultiplexed = ({ protocol }: Operation): boolean => storeKindNamed(protocol)?.isMultiplexed === true;
 
+export const isPooled = (operation: Operation): boolean =>
+  isToStore(operation) && !isMultiplexed(operation) && storeKindNamed(operation.protocol)?.takesAnyConnections !== true;
+
 export function storeKindOf(source: string): StoreKind | undefined {
   if (kindOf(source) !== 'stored') return undefined;
   const matching = STORE_KINDS.filter(({ prefix }) => source.startsWith(prefix));

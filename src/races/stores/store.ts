@@ -55,6 +55,8 @@ export interface StoreKind {
   readonly prefix: string;
   /** Whether the requests of an app usually share one connection, on which the server runs one operation at a time. */
   readonly isMultiplexed: boolean;
+  /** Its server has no limit of connections that an app could reach, so it needs no pool. */
+  readonly takesAnyConnections?: true;
   readonly protocol: Protocol;
   /** It has no unique indexes and no locks of rows, so remedies with those do not apply. */
   readonly isKeyValue?: true;

@@ -5,6 +5,7 @@
  * Must not hide: a GET that still returns the old price after an update.
  */
 import { joined } from '../access.js';
+import { isSent, sourcesOf } from '../facts.js';
 import type { Change } from '../judge/changes.js';
 import type { FactComparer } from '../judge/comparing.js';
 import { unique } from '../judge/paths.js';
@@ -56,9 +57,10 @@ function endsAtHit(source: string, first: Result, again: Result, comparer: FactC
 /** The sources that a GET fills once, or that a request fills after a miss. @param reads those of all that only show state */
 export function cachesOf(all: readonly SentTwice[], reads: readonly SentTwice[], comparer: FactComparer): readonly string[] {
   const changes = (some: readonly Change[], source: string): boolean => some.some((change) => change.source === source);
-  // A GET may create a missing data file.
+  // A GET may create a missing data file, or a thumbnail beside the uploads.
+  const sent = sourcesOf(all.flatMap(({ state }) => state.filter(isSent)));
   const isDataFile = (source: string): boolean =>
-    kindOf(source) === 'file' && all.some((one) => !reads.includes(one) && changes(one.first, source));
+    (kindOf(source) === 'file' || sent.includes(source)) && all.some((one) => !reads.includes(one) && changes(one.first, source));
   const filledByReads = reads.flatMap(({ first, second }) =>
     first.map(({ source }) => source).filter((source) => !changes(second, source)),
   );

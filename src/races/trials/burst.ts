@@ -6,7 +6,7 @@ import { DATA_FILES, FILES, type Profile } from '../profile.js';
 import type { Started, TrialStage } from '../service/stage.js';
 import type { Tap } from '../service/tap.js';
 import { sleep } from '../service/waiting.js';
-import { isMultiplexed, isToStore } from '../stores/lookup.js';
+import { isPooled } from '../stores/lookup.js';
 import { type Sent, TRIAL_FIELDS } from '../trial.js';
 import { failsForGood, FULL_DISK } from './full-disk.js';
 import { diagnoseKnown, type KnownProblem, NO_BASELINES, oneOfEachHandler, sending, withoutBaselines } from './known-problem.js';
@@ -88,7 +88,6 @@ const standstill = (idle: number, { usesSeveral }: Burst): KnownProblem => ({
   remedy: `${usesSeveral === true ? FOR_SECOND_CONNECTION : ''}Release the connection on every path. A larger pool only needs a larger burst.`,
 });
 
-const isPooled = (message: Message): boolean => isToStore(message) && !isMultiplexed(message);
 const connectionsOf = (messages: readonly Message[]): number => new Set(messages.filter(isPooled).map(({ connection }) => connection)).size;
 
 /** GraphQL reports a failure of the server with status 200. */

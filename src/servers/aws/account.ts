@@ -4,6 +4,7 @@ import type { HostHandle } from '../../core/hosts.js';
 import { deliverWholeGroups } from './fifo.js';
 import { fauxqs, type Published, type Stores } from './fauxqs.js';
 import { nameIn, type Resources } from './options.js';
+import type { ResourceKind } from './request.js';
 
 /** That of fauxqs. */
 const ACCOUNT_ID = '000000000000';
@@ -35,6 +36,15 @@ export class Account {
 
   arnOf(service: 'sqs' | 'sns', name: string): string {
     return `arn:aws:${service}:${this.region}:${ACCOUNT_ID}:${name}`;
+  }
+
+  namesOf(kind: ResourceKind): readonly string[] {
+    const { s3Store, sqsStore, snsStore } = this.stores;
+    if (kind === 'bucket') return [...s3Store.buckets.keys()];
+    return Array.from<{ readonly name: string }, string>(
+      kind === 'queue' ? sqsStore.allQueues() : snsStore.topics.values(),
+      ({ name }) => name,
+    );
   }
 
   changed(): void {

@@ -88,6 +88,10 @@ export interface StoredObject {
   readonly body: Buffer;
   readonly contentType: string;
   readonly metadata: Attributes;
+  readonly etag: string;
+  readonly lastModified: Date;
+  /** Added here: the XML inside its `TagSet`. */
+  tags?: string | undefined;
 }
 
 export interface S3Store {

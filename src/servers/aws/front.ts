@@ -9,16 +9,20 @@ import { Deliveries, type ReceiveInput } from './deliveries.js';
 import { type AwsError, EXPIRED, type ErrorResponse, internalError, responseOf, throttled } from './errors.js';
 import { type App, type AppReply, type AppRequest, fauxqs } from './fauxqs.js';
 import { nameIn } from './options.js';
-import { type AwsRequest, awsRequestOf, serviceOf } from './request.js';
-import { fixedResponseTo, hasExpired, remedyFor, unsupportedIn } from './support.js';
+import { type AwsRequest, awsRequestOf, RESOURCES, serviceOf } from './request.js';
+import { handleSetting, isOfTags, taggerOf } from './settings.js';
+import { hasExpired, remedyFor, unsupportedIn } from './support.js';
 
 interface Exchange {
   /** As the client has sent it. */
   readonly sent: HttpRequest;
   /** Once its body has come. */
   readonly asked?: AwsRequest;
+  readonly addTags?: (() => void) | undefined;
 }
 
+/** With these, a program asks whether something exists, or makes sure that it does or does not. */
+const PROBES = /^(?:HeadBucket|GetQueueUrl|(?:Create|Delete)(?:Bucket|Queue|Topic))$/;
 const NOT_JSON: AwsError = { status: 400, code: 'SerializationException', message: 'The body is not a JSON object' };
 
 function sentIn({ method = '', url = '', headers }: http.IncomingMessage): HttpRequest {
@@ -73,21 +77,22 @@ export class Front {
 
   async #beforeHandler(request: AppRequest, reply: AppReply): Promise<AppReply | undefined> {
     const { sent: head } = this.#exchanges.get(request.raw) as Exchange; // `handle` has set it
-    const sent = serviceOf(head) === 's3' ? head : { ...head, body: (request.body as Buffer | undefined)?.toString() ?? '' };
+    const isUpload = serviceOf(head) === 's3' && !isOfTags(awsRequestOf(head, this.#account.host));
+    const sent = isUpload ? head : { ...head, body: (request.body as Buffer | undefined)?.toString() ?? '' };
     const asked = awsRequestOf(sent, this.#account.host);
     const fail = (error: AwsError): AppReply => {
       const { status, headers, body } = errorFor(error, sent);
       return reply.status(status).headers(headers).send(body);
     };
     if (!this.#process.step('operation', asked.name)) return reply;
-    const fixed = fixedResponseTo(asked, this.#account.region);
-    if (fixed !== undefined) return reply.send(fixed);
-    const unsupported = unsupportedIn(asked, sent);
-    if (unsupported !== undefined) return fail(this.#refusalOf(unsupported, asked));
     if (hasExpired(sent)) return fail(EXPIRED);
     if (this.#isFailed('request', asked)) return fail(throttled(asked.service));
 
-    this.#exchanges.set(request.raw, { sent, asked });
+    this.#exchanges.set(request.raw, { sent, asked, addTags: taggerOf(asked, sent, this.#account) });
+    const own = handleSetting(asked, sent, this.#account);
+    if (own !== undefined) return typeof own === 'string' ? reply.send(own) : fail(own);
+    const unsupported = unsupportedIn(asked, sent);
+    if (unsupported !== undefined) return fail(this.#refusalOf(unsupported, asked));
     if (asked.service === 's3') return undefined;
     request.body = asked.service === 'sqs' ? objectIn(sent.body) : this.#fieldsIn(sent.body);
     if (request.body === undefined) return fail(NOT_JSON);
@@ -97,7 +102,7 @@ export class Front {
   }
 
   #beforeResponse(request: AppRequest, reply: AppReply, payload: unknown): unknown {
-    const { sent, asked } = this.#exchanges.get(request.raw) as Exchange; // `handle` has set it
+    const { sent, asked, addTags } = this.#exchanges.get(request.raw) as Exchange; // `handle` has set it
     if (asked === undefined) return payload;
     const replaced = (error: AwsError): string => {
       const { status, headers, body } = errorFor(error, sent);
@@ -105,9 +110,11 @@ export class Front {
       return body;
     };
     if (reply.statusCode >= 400) {
+      this.#noteIfMissing(asked);
       const isUnknown = typeof payload === 'string' && payload.includes('Unknown action: ');
       return isUnknown ? replaced(this.#refusalOf(`${asked.name} of ${asked.service.toUpperCase()}`, asked)) : payload;
     }
+    addTags?.();
     // A message that was received may have moved to another queue, or be due earlier than the others.
     if (!asked.isRead || asked.name === 'ReceiveMessage') this.#account.changed();
     return !asked.isRead && this.#isFailed('written', asked) ? replaced(internalError(asked.service)) : payload;
@@ -124,6 +131,16 @@ export class Front {
     const outcome = moment === 'request' ? 'throttled' : 'done, but fails with 500';
     this.#process.platform.tracer.emit({ type: 'service', service: this.#account.host, operation: name, outcome });
     return true;
+  }
+
+  /** A consumer that logs its errors and polls again would otherwise pass without any work. */
+  #noteIfMissing({ service, name, resource }: AwsRequest): void {
+    const kind = RESOURCES[service];
+    if (kind === undefined || resource === '' || PROBES.test(name) || this.#account.namesOf(kind).includes(resource)) return;
+    this.#process.caveat({
+      id: `aws/missing/${kind}/${resource}`,
+      text: `A program used the ${kind} '${resource}', which did not exist. Unless it creates that itself, add it: aws({ ${kind}s: ['${resource}'] }).`,
+    });
   }
 
   #refusalOf(what: string, asked: AwsRequest): AwsError {

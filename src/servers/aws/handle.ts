@@ -3,6 +3,7 @@ import { UsageError } from '../../core/usage-error.js';
 import { messageOf } from '../../core/values.js';
 import type { Account } from './account.js';
 import { fauxqs, type MessageAttributes, type Published, type Queue, type StoredMessage, type StoredObject } from './fauxqs.js';
+import type { ResourceKind } from './request.js';
 
 /** An object in a bucket of `aws()`. */
 export interface AwsObject {
@@ -93,30 +94,23 @@ const shownObject = ({ key, body, contentType, metadata }: StoredObject): AwsObj
 });
 
 export function awsMethods(account: Account): AwsMethods {
-  const { sqsStore, snsStore, s3Store } = account.stores;
-  const missing = (kind: string, name: string, all: readonly string[]): never => {
+  const { sqsStore, s3Store } = account.stores;
+  const missing = (kind: ResourceKind, name: string): never => {
+    const all = account.namesOf(kind);
     const others = all.length === 0 ? '' : `; it has ${all.join(', ')}`;
     throw new UsageError(
       `the host '${account.host}' has no ${kind} '${name}'${others}. Add it to aws({ ${kind}s }), or wait until a program has created it`,
     );
   };
-  const bucketNamed = (name: string): ReadonlyMap<string, StoredObject> =>
-    s3Store.buckets.get(name) ?? missing('bucket', name, [...s3Store.buckets.keys()]);
-  const queueNamed = (name: string): Queue =>
-    sqsStore.getQueue(name) ??
-    missing(
-      'queue',
-      name,
-      Array.from(sqsStore.allQueues(), (queue) => queue.name),
-    );
+  const bucketNamed = (name: string): ReadonlyMap<string, StoredObject> => s3Store.buckets.get(name) ?? missing('bucket', name);
+  const queueNamed = (name: string): Queue => sqsStore.getQueue(name) ?? missing('queue', name);
 
   return {
     clientConfig: clientConfigOf(account),
     objects: (bucket) => Array.from(bucketNamed(bucket).values(), shownObject).sort((a, b) => (a.key < b.key ? -1 : 1)),
     messages: (queue) => messagesIn(queueNamed(queue)).map(shownMessage),
     published(topic) {
-      const all = Array.from(snsStore.topics.values(), ({ name }) => name);
-      if (!all.includes(topic)) missing('topic', topic, all);
+      if (!account.namesOf('topic').includes(topic)) missing('topic', topic);
       return account.published.filter(({ topicName }) => topicName === topic).map(shownMessage);
     },
     put(bucket, key, body, contentType) {

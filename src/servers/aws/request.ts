@@ -13,6 +13,11 @@ export interface AwsRequest extends RequestOperation {
   readonly key: string;
 }
 
+export type ResourceKind = 'bucket' | 'queue' | 'topic';
+
+/** By the service. */
+export const RESOURCES: Readonly<Record<string, ResourceKind>> = { s3: 'bucket', sqs: 'queue', sns: 'topic' };
+
 const SCOPE = /\/([\w-]+)\/aws4_request/;
 const QUEUE_FIELD = /"Queue(?:Url|Name)"\s*:\s*"([^"]*)"/;
 

@@ -74,6 +74,21 @@ describe('S3', () => {
     expect(statuses).toEqual([200, 403]);
   });
 
+  test('keeps tags, and lists the one version of each object', async () => {
+    const seen = await using({ buckets: ['files'] }, async ({ s3 }) => {
+      const Bucket = 'files';
+      const tagsOf = async (Key) => (await s3.getObjectTagging({ Bucket, Key })).TagSet.map((tag) => `${tag.Key}=${tag.Value}`).join();
+      await s3.putObject({ Bucket, Key: 'a &', Body: 'text', Tagging: 'state=a%26b' });
+      await s3.copyObject({ Bucket, Key: 'b', CopySource: 'files/a%20%26' });
+      await s3.putObjectTagging({ Bucket, Key: 'a &', Tagging: { TagSet: [{ Key: 'state', Value: 'clean' }] } });
+      const { Versions, NextKeyMarker } = await s3.listObjectVersions({ Bucket, MaxKeys: 1 });
+      const rest = await s3.listObjectVersions({ Bucket, KeyMarker: NextKeyMarker });
+      const versions = [...Versions, ...rest.Versions].map(({ Key, Size }) => `${Key} ${Size}`);
+      return [await tagsOf('a &'), await tagsOf('b'), await errorOf(tagsOf('c')), ...versions];
+    });
+    expect(seen).toEqual(['state=clean', 'state=a&b', 'NoSuchKey', 'a & 4', 'b 4']);
+  });
+
   test('notifies a queue of a new object', async () => {
     const [message] = await using({ buckets: [{ name: 'files', notifies: 'new' }], queues: ['new'] }, async ({ s3, receive }) => {
       await s3.putObject({ Bucket: 'files', Key: 'a', Body: 'text' });
@@ -137,7 +152,7 @@ test('what it cannot simulate is refused by name, and changes nothing', async ()
     const { cloud, s3, sns } = await start(sim, { buckets: ['files'], topics: ['news'] });
     cloud.put('files', 'a', 'text');
     const errors = [
-      await errorOf(s3.putObjectTagging({ Bucket: 'files', Key: 'a', Tagging: { TagSet: [] } })),
+      await errorOf(s3.putObjectRetention({ Bucket: 'files', Key: 'a', Retention: { Mode: 'GOVERNANCE' } })),
       await errorOf(sns.subscribe({ TopicArn: cloud.topicArn('news'), Protocol: 'https', Endpoint: 'https://app/hook' })),
       await errorOf(sns.listPlatformApplications({})),
       await errorOf(s3.putBucketPolicy({ Bucket: 'files', Policy: '{}' })),
@@ -149,10 +164,20 @@ test('what it cannot simulate is refused by name, and changes nothing', async ()
   expect(seen).toEqual(['NotImplemented', 'NotImplemented', 'NotImplemented', 'none', 'text']);
   expect(run.caveats.map(({ id }) => id.replace('refused/aws/', '')).sort()).toEqual([
     'ListPlatformApplications of SNS',
-    'PutObjectTagging of S3',
+    'PutObjectRetention of S3',
     'a subscription with the protocol https',
     'the service dynamodb',
   ]);
+});
+
+test('a queue that does not exist is a caveat, unless the program only asks for it', async () => {
+  const scenario = simulation('missing', async (sim) => {
+    const { sqs, receive } = await start(sim, {});
+    await errorOf(sqs.getQueueUrl({ QueueName: 'mails' }));
+    await errorOf(receive('jobs'));
+  });
+  const { run } = await runHere(plainCase(scenario), { scenario, faults });
+  expect(run.caveats.map(({ id }) => id)).toEqual(['aws/missing/queue/jobs']);
 });
 
 test('saved data comes back whole, however often', async () => {

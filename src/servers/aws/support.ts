@@ -8,24 +8,16 @@ const OF_S3: readonly string[] = `ListBuckets CreateBucket HeadBucket DeleteBuck
   RenameObject GetObject HeadObject GetObjectAttributes DeleteObject DeleteObjects CreateMultipartUpload UploadPart UploadPartCopy
   CompleteMultipartUpload AbortMultipartUpload PutBucketLifecycle GetBucketLifecycle DeleteBucketLifecycle PutBucketNotification
   GetBucketNotification OptionsBucket OptionsObject`.split(/\s+/);
-/** Everybody may do everything here, so these have nothing to change. */
-const OF_PERMISSIONS = /^Put(?:Bucket(?:Acl|Cors|Encryption|OwnershipControls|Policy|PublicAccessBlock)|ObjectAcl)$/;
 /** Subscribers that would be a part of the system under test. */
 const PUSHED_TO: readonly string[] = ['http', 'https', 'lambda'];
-
-/** The body of the response to an operation of S3 that needs no data. Undefined for all others. */
-export function fixedResponseTo({ service, name }: AwsRequest, region: string): string | undefined {
-  if (service !== 's3') return undefined;
-  if (name === 'GetBucketLocation') return `<LocationConstraint>${region === 'us-east-1' ? '' : region}</LocationConstraint>`;
-  return OF_PERMISSIONS.test(name) ? '' : undefined;
-}
 
 /** What it cannot serve in a request, as far as that is known before fauxqs gets it. */
 export function unsupportedIn({ service, name }: AwsRequest, request: HttpRequest): string | undefined {
   if (!SERVICES.includes(service)) return `the service ${service}`;
   if (service === 'sqs' && !request.headers.has('x-amz-target')) return 'SQS in the Query protocol of older SDKs';
   if (service === 's3' && !OF_S3.includes(name)) return `${name} of S3`;
-  if (service === 's3' && queryOf(request).has('versionId')) return 'versions of objects';
+  if (service === 's3' && (queryOf(request).get('versionId') ?? 'null') !== 'null') return 'versions of objects';
+  if (name === 'CreateMultipartUpload' && request.headers.has('x-amz-tagging')) return 'tags in CreateMultipartUpload';
   const protocol = name === 'Subscribe' ? queryFieldsOf(request).get('Protocol') : null;
   return protocol !== null && PUSHED_TO.includes(protocol) ? `a subscription with the protocol ${protocol}` : undefined;
 }

@@ -4,6 +4,7 @@ import { type Account, accounts } from '../../../servers/aws/account.js';
 import type { Published, StoredMessage, StoredObject } from '../../../servers/aws/fauxqs.js';
 import { messagesIn, shownMessage } from '../../../servers/aws/handle.js';
 import { nameIn } from '../../../servers/aws/options.js';
+import { RESOURCES } from '../../../servers/aws/request.js';
 import { restoreAccount, type SavedAccount, saveAccount } from '../../../servers/aws/saved-data.js';
 import { AWS } from '../../../servers/aws/server.js';
 import type { JsonValue } from '../../../simulation-api/sim.js';
@@ -13,7 +14,7 @@ import type { Fact } from '../../facts.js';
 import { partsOf, structured } from '../../sources.js';
 import { contentOfBytes } from '../files.js';
 import type { Store, StoreKind } from '../store.js';
-import { awsProtocol, bucketSource, PREFIX, queueSource, topicSource } from './protocol.js';
+import { awsProtocol, PREFIX, resourceSource } from './protocol.js';
 
 interface S3Event {
   readonly eventName?: string;
@@ -41,9 +42,14 @@ function messageFact(source: string, message: StoredMessage | Published, mayRepe
   return [source, value as JsonValue, { isSent: true, mayRepeat }];
 }
 
-function objectFact(bucket: string, { key, body, metadata }: StoredObject): Fact {
-  const value = { path: partsOf(key), content: contentOfBytes(body), ...(Object.keys(metadata).length > 0 && { metadata }) };
-  return [bucketSource(bucket), value as JsonValue, { isSent: true }];
+function objectFact(bucket: string, { key, body, metadata, tags }: StoredObject): Fact {
+  const value = {
+    path: partsOf(key),
+    content: contentOfBytes(body),
+    ...(Object.keys(metadata).length > 0 && { metadata }),
+    ...(tags && { tags }),
+  };
+  return [resourceSource('bucket', bucket), value as JsonValue, { isSent: true }];
 }
 
 class AwsStore implements Store<SavedAccount> {
@@ -54,26 +60,22 @@ class AwsStore implements Store<SavedAccount> {
   }
 
   get collections(): readonly string[] {
-    const { s3Store, sqsStore, snsStore } = this.#account.stores;
-    return [
-      ...s3Store.buckets.keys().map(bucketSource),
-      ...Array.from(sqsStore.allQueues(), ({ name }) => queueSource(name)),
-      ...snsStore.topics.values().map(({ name }) => topicSource(name)),
-    ];
+    return Object.values(RESOURCES).flatMap((kind) => this.#account.namesOf(kind).map((name) => resourceSource(kind, name)));
   }
 
-  accessOf({ keys, isWrite }: Operation): Access {
-    return { reads: new Set(keys), writes: new Set(isWrite ? keys.flatMap((source) => [source, ...this.#subscribersOf(source)]) : []) };
+  accessOf({ collections }: Operation): Access {
+    const writes = collections?.writes.flatMap((source) => [source, ...this.#subscribersOf(source)]);
+    return { reads: new Set(collections?.reads), writes: new Set(writes) };
   }
 
   facts(): readonly Fact[] {
     const { stores, published } = this.#account;
     const objects = [...stores.s3Store.buckets].flatMap(([bucket, all]) => Array.from(all.values(), (one) => objectFact(bucket, one)));
     const queued = [...stores.sqsStore.allQueues()].flatMap((queue) =>
-      messagesIn(queue).map((message) => messageFact(queueSource(queue.name), message, !queue.isFifo())),
+      messagesIn(queue).map((message) => messageFact(resourceSource('queue', queue.name), message, !queue.isFifo())),
     );
-    const unheard = published.filter(({ topicName }) => this.#subscribersOf(topicSource(topicName)).length === 0);
-    return [...objects, ...queued, ...unheard.map((message) => messageFact(topicSource(message.topicName), message, true))];
+    const unheard = published.filter(({ topicName }) => this.#subscribersOf(resourceSource('topic', topicName)).length === 0);
+    return [...objects, ...queued, ...unheard.map((message) => messageFact(resourceSource('topic', message.topicName), message, true))];
   }
 
   save(): SavedAccount {
@@ -87,8 +89,8 @@ class AwsStore implements Store<SavedAccount> {
   /** The queues that get the messages of a topic. */
   #subscribersOf(source: string): readonly string[] {
     const all = [...this.#account.stores.snsStore.subscriptions.values()];
-    const own = all.filter(({ topicArn, protocol }) => protocol === 'sqs' && topicSource(nameIn(topicArn)) === source);
-    return own.map(({ endpoint }) => queueSource(nameIn(endpoint)));
+    const own = all.filter(({ topicArn, protocol }) => protocol === 'sqs' && resourceSource('topic', nameIn(topicArn)) === source);
+    return own.map(({ endpoint }) => resourceSource('queue', nameIn(endpoint)));
   }
 }
 
@@ -101,13 +103,14 @@ export const awsKind: StoreKind = {
   isMultiplexed: false,
   protocol: awsProtocol,
   isKeyValue: true,
+  takesAnyConnections: true,
   remedies: {
     'lost update': CONDITIONAL_WRITE,
     'check then insert': CONDITIONAL_WRITE,
     'check then update': CONDITIONAL_WRITE,
     'partial write': 'AWS has no transactions. Choose keys with which a retry completes the work, or let a job remove what is left.',
   },
-  isOfMessages: (source) => !source.startsWith(bucketSource('')),
+  isOfMessages: (source) => !source.startsWith(resourceSource('bucket', '')),
   // Polls would fill the steps of a finding.
   isNamedIn: (text, source) => !text.includes('(ReceiveMessage)') && text.includes(source.slice(source.lastIndexOf(' ') + 1)),
   open: (host) => new AwsStore(accounts.get(host) as Account),
