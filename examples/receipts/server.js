@@ -5,11 +5,13 @@ import { S3 } from '@aws-sdk/client-s3';
 
 const s3 = new S3({ requestHandler: { requestTimeout: 5_000, throwOnRequestTimeout: true } });
 
-createServer(async (request, response) => {
+async function store(request, response) {
   try {
     await s3.putObject({ Bucket: 'receipts', Key: request.url.slice(1), Body: await text(request) });
     response.writeHead(202).end();
   } catch {
     response.writeHead(503).end();
   }
-}).listen(3000);
+}
+
+createServer((request, response) => void store(request, response)).listen(3000);

@@ -21,7 +21,7 @@ export function deliverWholeGroups(queue: Queue): Queue {
       const group = queue.inflightMessages.get(next?.ReceiptHandle ?? '')?.message.messageGroupId;
       if (next === undefined || group === undefined) break;
       // With a visibility timeout of 0, it would come back within this response.
-      if (String(rest[0] ?? queue.attributes['VisibilityTimeout']) === '0') return [next];
+      if (Number(rest[0] ?? queue.attributes['VisibilityTimeout']) === 0) return [next];
       taken.push(next);
       counts.set(group, (counts.get(group) ?? 0) + 1);
       queue.fifoLockedGroups.delete(group);

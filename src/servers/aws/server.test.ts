@@ -36,7 +36,7 @@ test('an unmodified program finds it by its environment, and each seed repeats',
     await app.finished;
     return [
       app.logs.slice(-1),
-      cloud.objects('files').map(({ key, body }) => `${key} ${body}`),
+      cloud.objects('files').map(({ key, body }) => `${key} ${body.toString()}`),
       ...[cloud.messages('jobs'), cloud.published('news')].map(bodiesOf),
     ];
   });
@@ -197,12 +197,12 @@ test('saved data comes back whole, however often', async () => {
     };
     return [await round(), await round(), await round()];
   });
-  expect(seen).toEqual(Array(3).fill(['text', ['1', '2'], 1]));
+  expect(seen).toEqual(Array.from({ length: 3 }, () => ['text', ['1', '2'], 1]));
 });
 
 /** What a producer and a consumer notice over some seeds. */
 async function noticedUnder(only, queue) {
-  const seen = new Set();
+  const seen = new Set<string>();
   const scenario = simulation('faults of AWS', async (sim) => {
     const { cloud, s3, sqs, sns, receive } = await start(
       sim,
