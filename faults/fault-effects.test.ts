@@ -215,7 +215,7 @@ function scripted(seed: number, fault: Fault): Case {
 }
 
 /** The others need Node programs: `src/node/http/service-faults.test.ts` and `src/servers/postgres/server.test.ts` show their effects. */
-const onPorts = faults.filter(({ needs }) => !needs.includes('connections') && !needs.includes('postgres') && !needs.includes('redis'));
+const onPorts = faults.filter(({ needs }) => !needs.some((need) => ['connections', 'postgres', 'redis', 'aws'].includes(need)));
 
 const SAMPLE = ['network/loss', 'disk/torn-write', 'crash/kill', 'clock/skew', 'database/outage'];
 

@@ -26,6 +26,8 @@ export interface EpisodeRange {
   readonly shortestMicros: number;
   /** As a part of the chaos phase. */
   readonly longest: Rate;
+  /** The chance that it begins with the chaos phase. Otherwise any time is as likely. */
+  readonly fromStart?: Rate;
   /** A further upper bound, in microseconds. */
   atMost?(budget: Budget): number;
 }
@@ -37,6 +39,9 @@ export const LONG_EPISODE: EpisodeRange = { shortestMicros: 2_000_000, longest: 
 
 /** Most of the chaos phase. For faults that need a rare event, such as a disk read. */
 export const LASTING_EPISODE: EpisodeRange = { shortestMicros: 25_000_000, longest: { numerator: 9, denominator: 10 } };
+
+/** For a test that does its work first, and then waits for most of its time. */
+export const early = (range: EpisodeRange): EpisodeRange => ({ ...range, fromStart: { numerator: 1, denominator: 2 } });
 
 /** Shrinking stops at this length of an episode. */
 const EPISODE_MICROS_SHRUNK = 1_000;
@@ -288,7 +293,8 @@ function drawEpisode(random: Random, budget: Budget, range: EpisodeRange): Episo
   const part = Math.floor((budget.chaosMicros * range.longest.numerator) / range.longest.denominator);
   const longest = Math.max(1, Math.min(part, range.atMost?.(budget) ?? part));
   const durationMicros = drawMagnitude(random, Math.min(range.shortestMicros, longest), longest);
-  return { startMicros: random.between(0, budget.chaosMicros - durationMicros), durationMicros };
+  const isFirst = range.fromStart !== undefined && happens(range.fromStart, random.fork('first'));
+  return { startMicros: isFirst ? 0 : random.between(0, budget.chaosMicros - durationMicros), durationMicros };
 }
 
 /** The two halves of the episode: often only one of them is needed for a failure. */

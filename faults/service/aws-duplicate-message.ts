@@ -1,6 +1,6 @@
 /** SQS keeps copies of a message on several servers. One that misses the deletion delivers its copy again, with the same id. */
 import { judging } from '../../src/core/fault.js';
-import { amount, happens, LASTING_EPISODE, parameters, rate } from '../parameters.js';
+import { callers, early, hits, LASTING_EPISODE, parameters, rate, setting } from '../parameters.js';
 
 export const awsDuplicateMessage = judging('aws', {
   id: 'service/aws-duplicate-message',
@@ -8,9 +8,9 @@ export const awsDuplicateMessage = judging('aws', {
   needs: ['aws'],
   effects: ['duplicate'],
   core: false,
-  ...parameters({ rate: rate(200, 1000), micros: amount(1_000, 10_000_000) }, LASTING_EPISODE),
+  ...parameters({ nodes: callers(), rate: rate(200, 1000), withinMicros: setting(1_000, 10_000_000) }, early(LASTING_EPISODE)),
   judge: (event, params, random) =>
-    event.operation === 'deliver' && happens(params.rate, random)
-      ? { kind: 'duplicate', micros: random.between(0, params.micros) }
+    event.operation === 'deliver' && hits(event, params, random)
+      ? { kind: 'duplicate', micros: random.between(0, params.withinMicros) }
       : undefined,
 });

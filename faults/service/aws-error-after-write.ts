@@ -1,6 +1,6 @@
 /** After a status of 500, a client cannot know whether its write has happened. The SDK repeats it, which sends a message twice. */
 import { judging } from '../../src/core/fault.js';
-import { happens, LONG_EPISODE, parameters, rate } from '../parameters.js';
+import { callers, early, hits, LONG_EPISODE, parameters, rate } from '../parameters.js';
 
 export const awsErrorAfterWrite = judging('aws', {
   id: 'service/aws-error-after-write',
@@ -8,6 +8,6 @@ export const awsErrorAfterWrite = judging('aws', {
   needs: ['aws'],
   effects: ['service-error'],
   core: false,
-  ...parameters({ rate: rate(100, 1000) }, LONG_EPISODE),
-  judge: (event, params, random) => (event.operation === 'written' && happens(params.rate, random) ? { kind: 'fail' } : undefined),
+  ...parameters({ nodes: callers(), rate: rate(100, 1000) }, early(LONG_EPISODE)),
+  judge: (event, params, random) => (event.operation === 'written' && hits(event, params, random) ? { kind: 'fail' } : undefined),
 });

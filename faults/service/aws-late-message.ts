@@ -1,6 +1,6 @@
 /** A standard queue only tries to keep the order. Later messages overtake one that is not visible yet. */
 import { judging } from '../../src/core/fault.js';
-import { amount, happens, LASTING_EPISODE, parameters, rate } from '../parameters.js';
+import { callers, early, hits, LASTING_EPISODE, parameters, rate, setting } from '../parameters.js';
 
 export const awsLateMessage = judging('aws', {
   id: 'service/aws-late-message',
@@ -8,7 +8,9 @@ export const awsLateMessage = judging('aws', {
   needs: ['aws'],
   effects: ['delay'],
   core: false,
-  ...parameters({ rate: rate(200, 700), micros: amount(10_000, 10_000_000) }, LASTING_EPISODE),
+  ...parameters({ nodes: callers(), rate: rate(200, 700), withinMicros: setting(500_000, 10_000_000) }, early(LASTING_EPISODE)),
   judge: (event, params, random) =>
-    event.operation === 'deliver' && happens(params.rate, random) ? { kind: 'delay', micros: random.between(1, params.micros) } : undefined,
+    event.operation === 'deliver' && hits(event, params, random)
+      ? { kind: 'delay', micros: random.between(1, params.withinMicros) }
+      : undefined,
 });

@@ -1,6 +1,6 @@
 /** The request has no effect. The SDK tries three times by default, so only a high rate reaches the program. */
 import { judging } from '../../src/core/fault.js';
-import { happens, LONG_EPISODE, parameters, rate } from '../parameters.js';
+import { callers, early, hits, LONG_EPISODE, parameters, rate } from '../parameters.js';
 
 export const awsThrottled = judging('aws', {
   id: 'service/aws-throttled',
@@ -8,6 +8,6 @@ export const awsThrottled = judging('aws', {
   needs: ['aws'],
   effects: ['service-error'],
   core: false,
-  ...parameters({ rate: rate(100, 1000) }, LONG_EPISODE),
-  judge: (event, params, random) => (event.operation === 'request' && happens(params.rate, random) ? { kind: 'fail' } : undefined),
+  ...parameters({ nodes: callers(), rate: rate(100, 1000) }, early(LONG_EPISODE)),
+  judge: (event, params, random) => (event.operation === 'request' && hits(event, params, random) ? { kind: 'fail' } : undefined),
 });

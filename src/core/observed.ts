@@ -87,6 +87,8 @@ export interface Observed extends Access {
   readonly headers?: Readonly<Record<string, string>>;
   /** For an HTTP `handle` event, the index of the client's `request` event. For the `send` of a response, that of its `handle` event. */
   readonly partner?: number | undefined;
+  /** Of a request that `races` has held back: the index of the event that sent it. */
+  readonly heldUntil?: number | undefined;
   /** For a `send` with several responses of HTTP/2, the `handle` events of all but the first. */
   readonly otherPartners?: readonly number[];
   /** For a `send` over a WebSocket or in the program's own protocol, the messages that it completes. */

@@ -6,7 +6,7 @@ import type { Scenario, Stage } from '../core/scenario.js';
 import type { Scenario as UserScenario } from '../core/user-scenario.js';
 import type { Micros, NodeId, Platform, Random } from '../core/ports.js';
 import type { Caveat, Operation, Workload } from '../core/run.js';
-import type { Capability } from '../core/seams.js';
+import type { Capability, Seam } from '../core/seams.js';
 import type { Watching } from '../core/watching.js';
 import { UsageError } from '../core/usage-error.js';
 import { NO_BASELINE } from '../core/workload-audit.js';
@@ -198,6 +198,10 @@ export function simulationOf({ owner, name, options, program, driver }: Definiti
     summary: name,
     get offers(): readonly Capability[] {
       return discovery.offers;
+    },
+    // A test has few messages, and a copy of any of them shows the bug.
+    get aimsAt(): readonly Seam[] {
+      return discovery.offers.includes('aws') ? ['aws'] : [];
     },
     get sendsDatagrams(): boolean {
       return discovery.sendsDatagrams;

@@ -40,7 +40,7 @@ const LIBRARY: readonly Section[] = [
       ['mysql', 'MysqlOptions', 'MysqlMethods'],
       ['mongodb', 'MongodbOptions', 'MongodbMethods'],
       ['redis', 'RedisOptions', 'RedisMethods'],
-      ['aws', 'AwsOptions', 'AwsMethods'],
+      ['aws', 'AwsOptions', 'AwsMethods', 'AwsObject', 'AwsMessage'],
       ['smtp', 'SmtpOptions', 'SmtpMethods'],
     ],
   },

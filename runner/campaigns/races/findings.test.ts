@@ -49,7 +49,7 @@ test('an id of another kind accepts nothing, and the report has its replacement 
     file: 'a.js',
     unfinished: [],
     unmatched: [],
-    explored: { notes: [], notTried: [], tried: { pairs: 1, interleavings: 1 } },
+    explored: { notes: [], notTried: [], caveats: [], tried: { pairs: 1, interleavings: 1 } },
   };
   const all = ['a', 'b'].map((name) => ({ finding: { id: `write-skew/${name}`, exactId: `write-skew/${name}@orders`, level: 'error' } }));
   expect(reportOf(searched, all, new Map([['lost-update/a@orders', 'known']]))).toMatchObject({
@@ -84,7 +84,7 @@ test.each([
   ['warning', [], 'violation'],
   ['warning', [['race/a', 'known']], 'pass'],
 ])('with --fail-on %s and the accepted ids %j, a warning gives the verdict %s', (failOn, accepted, verdict) => {
-  const explored = { notes: [], notTried: [], tried: { pairs: 1, interleavings: 1 } };
+  const explored = { notes: [], notTried: [], caveats: [], tried: { pairs: 1, interleavings: 1 } };
   const warning = { finding: { id: 'race/a', level: 'warning' } };
   const searched = { file: 'a.js', failOn, unfinished: [], unmatched: [], explored };
   expect(reportOf(searched as never, [warning] as never, new Map(accepted as never)).verdict).toBe(verdict);

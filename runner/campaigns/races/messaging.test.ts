@@ -64,3 +64,13 @@ test('a bucket is no cache', async () => {
 test('aws() has no limit of connections', async () => {
   expect(await search('burst', { SERVICE: 'fails in a crowd' }, { aws: cloud() })).toEqual([]);
 });
+
+test('a finding shows a held call last, and with its own body', async () => {
+  const definition = { app, hosts: { aws: cloud() }, env: { SERVICE: 'counter' }, requests: { act: ['POST', '/'] }, instances: 1 };
+  const [{ id, steps }] = (await searchHere(definition, import.meta.filename, 'concurrent')).findings;
+  expect(id).toBe('lost-update/act');
+  const calls = steps
+    .filter(({ kind }) => kind === 'call')
+    .map(({ request, subject }) => `${request} ${subject.replace(/ \S+/, '').slice(0, 9)}`);
+  expect(calls).toEqual(['act GET', 'act #2 GET', 'act #2 PUT {"by"', 'act PUT {"by"']);
+});

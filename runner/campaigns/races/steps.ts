@@ -5,6 +5,7 @@ import { stepText } from '../../../reports/races/races-steps.js';
 import { isLockWait } from '../../../src/core/observed.js';
 import { withOperation, withoutOperations } from '../../../src/core/operations/request-operation.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
+import { AWS } from '../../../src/servers/aws/server.js';
 import type { Named } from '../../../src/simulation-api/simulation-events.js';
 import { shortName } from '../../../src/races/derived-requests.js';
 import type { RacesEvent } from '../../../src/races/service/stage.js';
@@ -43,7 +44,10 @@ function actionOf(event: TraceEvent): Action | undefined {
 /** Whether a step names this table, key or called host and operation. */
 export function concerns({ kind, peer, subject = '' }: Action, source: string): boolean {
   if (isCall(source)) return `${peer}:`.startsWith(`${source.split(/[ /]/)[2]}:`) && subject.includes(/ \(.*/.exec(source)?.[0] ?? '');
-  return (kind === 'statement' || kind === 'lock-wait' || kind === 'call') && storeKindOf(source)?.isNamedIn(subject, source) === true;
+  const store = storeKindOf(source);
+  // The host of a call may have the name of a bucket.
+  if (kind === 'call') return store?.name === AWS && store.isNamedIn(`${peer} ${subject}`, source);
+  return (kind === 'statement' || kind === 'lock-wait') && store?.isNamedIn(subject, source) === true;
 }
 
 /** A file is read in parts. The later ones matter only if another request has changed that file in place. */
@@ -56,6 +60,12 @@ function goesOnReading(steps: readonly RaceStep[], sender: Sender | undefined, p
 export function beforeRetry(trace: readonly TraceEvent[]): readonly TraceEvent[] {
   const at = trace.findIndex(({ body }) => body.type === 'races.send' && 'isRetry' in body && body.isRetry === true);
   return at === -1 ? trace : trace.slice(0, at);
+}
+
+/** A call that was held comes after those that have overtaken it. */
+function inOrderOfEffect(trace: readonly TraceEvent[]): readonly TraceEvent[] {
+  const placeOf = ({ index, observed }: TraceEvent): number => observed?.heldUntil ?? index;
+  return trace.toSorted((a, b) => placeOf(a) - placeOf(b));
 }
 
 /** @param sources where the state is wrong. What jobs and timers do there is shown too. */
@@ -83,8 +93,11 @@ export function stepsOf(trace: readonly TraceEvent[], sources: readonly string[]
     const sender = requests.get(within ?? -1) ?? (name === undefined ? undefined : { request: name, name });
     if (sender !== undefined && action !== undefined) steps.push({ ...sender, ...action, ...(source === undefined ? {} : { source }) });
   };
+  // The deletion of a message shows when a job counts as done.
+  const isTelling = (action: Action): boolean =>
+    sources.some((source) => concerns(action, source)) || action.subject?.includes(' (DeleteMessage') === true;
   const happens = (text: string): void => add({ kind: 'event', text }, {}, '');
-  for (const event of trace) {
+  for (const event of inOrderOfEffect(trace)) {
     const { body, index, observed } = event;
     const own = body as RacesEvent;
     if (own.type === 'races.send' || own.type === 'races.end') isRacing = own.type === 'races.send';
@@ -125,8 +138,7 @@ export function stepsOf(trace: readonly TraceEvent[], sources: readonly string[]
       // Polling finds nothing while there is no work.
       const isNews = isRacing && action !== undefined && !observed?.isEmpty && steps.slice(-2).some(({ text }) => text !== action.text);
       if (watched !== undefined) add(action, origin, watched.as ?? ('from' in body ? String(body.from) : event.node));
-      else
-        add(action, origin, isOfRace ? '(app)' : isNews && sources.some((source) => concerns(action, source)) ? '(background)' : undefined);
+      else add(action, origin, isOfRace ? '(app)' : isNews && isTelling(action) ? '(background)' : undefined);
     }
     for (const note of observed?.notes ?? []) {
       const { operation, path, words, within = -1 } = note;

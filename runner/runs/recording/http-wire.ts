@@ -5,7 +5,15 @@ import { operationBegunBy, withOperation } from '../../../src/core/operations/re
 import { MASK } from '../../../src/core/secrets/known-secrets.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import { headOf } from '../../../src/sim/injection/step-labels.js';
-import { type Direction, END_OF_HEAD, finalStatusOf, isReadMethod, requestLineOf, startOfMessage } from '../../../src/wire/http.js';
+import {
+  type Direction,
+  END_OF_HEAD,
+  finalStatusOf,
+  type HttpMessage,
+  isReadMethod,
+  requestLineOf,
+  startOfMessage,
+} from '../../../src/wire/http.js';
 import { WebSocketReader } from '../../../src/wire/websocket.js';
 import type { Write } from './call-origins.js';
 import { cut, messagesOf, observe } from './observe.js';
@@ -61,6 +69,9 @@ function describeMessages(writes: readonly Frames[]): void {
 
 const keyOf = ({ node, body }: TraceEvent): string => `${node} ${Reflect.get(body, 'request')}`;
 
+const hasLine = ({ body }: TraceEvent, { method, path }: Pick<HttpMessage, 'method' | 'path'>): boolean =>
+  `${Reflect.get(body, 'body')} `.startsWith(`${method} ${path} `);
+
 /** A client may send the same request to several servers, and may know a server by another name. */
 const meantFor = (server: string, same: readonly TraceEvent[]): TraceEvent | undefined =>
   same.find(({ body }) => String(Reflect.get(body, 'to')).split(':')[0] === server) ?? same[0];
@@ -79,6 +90,8 @@ export class HttpWire {
   readonly #streams = new Map<Exchange, { readonly connection: string | undefined; readonly stream: ServerHttp2Stream }>();
   /** The writes of each connection that has become a WebSocket. */
   readonly #sockets = new Map<string, Frames[]>();
+  /** The `request` events of requests that a trial holds back, by their first write. */
+  readonly #held = new Map<Uint8Array, TraceEvent>();
   #lastWrite: Write | undefined;
 
   asks(event: TraceEvent): void {
@@ -94,6 +107,15 @@ export class HttpWire {
     if (asked !== undefined && event.body.type === 'answer') this.#answers.set(asked, event);
   }
 
+  /** It takes its event now. Otherwise an equal request that overtakes it would. */
+  delays(node: string | undefined, bytes: Uint8Array): void {
+    const line = requestLineOf(headOf(bytes, KEPT_MAX));
+    const [asked] = line === undefined ? [] : this.#unsent.filter((one) => one.node === node && hasLine(one, line));
+    if (asked === undefined) return;
+    this.#unsent = this.#unsent.filter((one) => one !== asked);
+    this.#held.set(bytes, asked);
+  }
+
   /** The network may split a write into several events. */
   sends(event: TraceEvent, write: Write): void {
     if (write === this.#lastWrite) return;
@@ -107,12 +129,13 @@ export class HttpWire {
     }
     if (write.isServer) this.#respondsToStreams(event, write);
     if (write.isServer) return this.#responds(event, exchanges, text);
-    const { method, path } = requestLineOf(text) ?? {};
+    const line = requestLineOf(text);
     const last = exchanges.at(-1);
-    if (method !== undefined) {
-      const isSame = ({ node, incarnation, body }: TraceEvent): boolean =>
-        node === event.node && incarnation === event.incarnation && `${Reflect.get(body, 'body')} `.startsWith(`${method} ${path} `);
-      const asked = meantFor(String(Reflect.get(event.body, 'to')), this.#unsent.filter(isSame));
+    if (line !== undefined) {
+      const isSame = (one: TraceEvent): boolean => one.node === event.node && one.incarnation === event.incarnation && hasLine(one, line);
+      const held = this.#held.get(write.bytes);
+      if (held !== undefined) observe(held, { heldUntil: event.index });
+      const asked = held ?? meantFor(String(Reflect.get(event.body, 'to')), this.#unsent.filter(isSame));
       this.#unsent = this.#unsent.filter((one) => one !== asked);
       exchanges.push({ request: text, asked });
       this.#exchanges.set(write.connection, exchanges);

@@ -120,6 +120,7 @@ export class Recording implements CallTracker {
 
   delays(connection: string, isServer: boolean, bytes: Uint8Array): void {
     this.origins.delays(connection, isServer, bytes);
+    if (!isServer) this.#http.delays(running()?.node, bytes);
   }
 
   sourceOfStep(kind: StepKind, cause: number): string | undefined {

@@ -37,7 +37,7 @@ export function pollsIn(sent: readonly Fact[]): Polls {
   });
 }
 
-export function isPoll([source, value]: Fact, all: Polls): boolean {
+function isPoll([source, value]: Fact, all: Polls): boolean {
   const fields = all.find((one) => one.source === source)?.fields;
   return fields !== undefined && fieldsOf(value).every(([path, words]) => fields[path] === null || fields[path]?.includes(words) === true);
 }

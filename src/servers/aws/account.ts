@@ -3,6 +3,7 @@ import { Attached } from '../../core/attached.js';
 import type { HostHandle } from '../../core/hosts.js';
 import { deliverWholeGroups } from './fifo.js';
 import { fauxqs, type Published, type Stores } from './fauxqs.js';
+import { listInOrder } from './listing.js';
 import { nameIn, type Resources } from './options.js';
 import type { ResourceKind } from './request.js';
 
@@ -26,6 +27,7 @@ export class Account {
     const { sqsStore, snsStore, s3Store } = this.stores;
     s3Store.notificationDispatcher = new S3NotificationDispatcher(sqsStore, snsStore, this.region);
     snsStore.spy = { addMessage: (message) => void (message.status === 'published' && this.published.push(message)) };
+    listInOrder(s3Store);
     this.#adaptQueues();
     this.#create(resources);
   }

@@ -4,6 +4,7 @@
  */
 import type net from 'node:net';
 import type { RunningProcess } from '../../core/environment.js';
+import type { NodeId } from '../../core/ports.js';
 import type { Account } from './account.js';
 import type { Queue, StoredMessage } from './fauxqs.js';
 
@@ -12,6 +13,7 @@ const WAIT_SECONDS_MAX = 20;
 export interface ReceiveInput {
   readonly QueueUrl?: unknown;
   WaitTimeSeconds?: unknown;
+  MessageAttributeNames?: unknown;
 }
 
 /** Until a delay or a visibility timeout ends. */
@@ -33,14 +35,16 @@ export class Deliveries {
   }
 
   /** Waits as long as a long poll does, and changes the input so that fauxqs does not wait again. Returns whether the client is still there. */
-  async untilReady(input: ReceiveInput, socket: net.Socket): Promise<boolean> {
+  async untilReady(input: ReceiveInput, socket: net.Socket, client: NodeId): Promise<boolean> {
     const find = (): Queue | undefined => this.#account.stores.sqsStore.getQueue(String(input.QueueUrl));
     const seconds = Number(input.WaitTimeSeconds ?? find()?.attributes['ReceiveMessageWaitTimeSeconds']);
     // fauxqs rejects it.
     if (!(seconds >= 0 && seconds <= WAIT_SECONDS_MAX)) return true;
     input.WaitTimeSeconds = 0;
+    // Without names, SQS returns no attributes, and fauxqs all. No attribute has an empty name.
+    if (!Array.isArray(input.MessageAttributeNames) || input.MessageAttributeNames.length === 0) input.MessageAttributeNames = [''];
     const endMs = performance.now() + seconds * 1_000;
-    for (let queue = find(); queue !== undefined && socket.writable && !this.#isReady(queue); queue = find()) {
+    for (let queue = find(); queue !== undefined && socket.writable && !this.#isReady(queue, client); queue = find()) {
       const leftMs = endMs - performance.now();
       if (leftMs <= 0) break;
       await this.#untilChange(Math.max(1, Math.min(leftMs, msUntilNext(queue))));
@@ -48,19 +52,19 @@ export class Deliveries {
     return socket.writable;
   }
 
-  #isReady(queue: Queue): boolean {
+  #isReady(queue: Queue, client: NodeId): boolean {
     queue.processTimers();
     if (queue.isFifo()) return queue.hasAvailableFifoMessages();
-    queue.messages = queue.messages.filter((message) => this.#staysReady(message, queue));
+    queue.messages = queue.messages.filter((message) => this.#staysReady(message, queue, client));
     return queue.messages.length > 0;
   }
 
-  #staysReady(message: StoredMessage, queue: Queue): boolean {
-    const verdict = this.#disturbed.has(message.messageId) ? undefined : this.#process.judgeAws('deliver');
+  #staysReady(message: StoredMessage, queue: Queue, client: NodeId): boolean {
+    const verdict = this.#disturbed.has(message.messageId) ? undefined : this.#process.judgeAws(client, 'deliver');
     if (verdict?.kind !== 'delay' && verdict?.kind !== 'duplicate') return true;
     this.#disturbed.add(message.messageId);
     queue.delayedMessages.push({ ...message, delayUntil: Date.now() + Math.ceil(verdict.micros / 1_000) });
-    const what = verdict.kind === 'delay' ? 'late' : 'twice';
+    const what = verdict.kind === 'delay' ? 'held back' : 'a copy will be delivered too';
     this.#process.platform.tracer.emit({
       type: 'service',
       service: this.#account.host,

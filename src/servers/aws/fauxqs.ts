@@ -94,7 +94,22 @@ export interface StoredObject {
   tags?: string | undefined;
 }
 
+export interface ListOptions {
+  readonly prefix?: string;
+  readonly delimiter?: string;
+  readonly maxKeys?: number;
+  readonly marker?: string;
+  readonly startAfter?: string;
+}
+
+export interface Listing {
+  readonly objects: readonly StoredObject[];
+  readonly commonPrefixes: readonly string[];
+  readonly isTruncated: boolean;
+}
+
 export interface S3Store {
+  listObjects(bucket: string, options?: ListOptions): Listing;
   readonly buckets: ReadonlyMap<string, ReadonlyMap<string, StoredObject>>;
   createBucket(name: string): void;
   putObject(bucket: string, key: string, body: Buffer, contentType?: string): unknown;

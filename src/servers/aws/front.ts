@@ -4,7 +4,10 @@ import { buffer } from 'node:stream/consumers';
 import { Attached } from '../../core/attached.js';
 import type { RunningProcess } from '../../core/environment.js';
 import type { HttpRequest } from '../../core/operations/request.js';
+import type { NodeId } from '../../core/ports.js';
+import { peerOf } from '../../node/net/addresses.js';
 import type { Account } from './account.js';
+import { chosenHeadersOf, failedConditionOf } from './conditions.js';
 import { Deliveries, type ReceiveInput } from './deliveries.js';
 import { type AwsError, EXPIRED, type ErrorResponse, internalError, responseOf, throttled } from './errors.js';
 import { type App, type AppReply, type AppRequest, fauxqs } from './fauxqs.js';
@@ -16,6 +19,7 @@ import { hasExpired, remedyFor, unsupportedIn } from './support.js';
 interface Exchange {
   /** As the client has sent it. */
   readonly sent: HttpRequest;
+  readonly client: NodeId;
   /** Once its body has come. */
   readonly asked?: AwsRequest;
   readonly addTags?: (() => void) | undefined;
@@ -66,7 +70,7 @@ export class Front {
   /** fauxqs gets the bucket in the path, and nothing that names another host or region. */
   handle(request: http.IncomingMessage, response: http.ServerResponse): void {
     const sent = sentIn(request);
-    this.#exchanges.set(request, { sent });
+    this.#exchanges.set(request, { sent, client: peerOf(this.#process, request.socket) });
     const { service, resource, key } = awsRequestOf(sent, this.#account.host);
     request.url = service === 's3' ? `/${resource}${key && `/${key}`}${/\?.*/s.exec(sent.path)?.[0] ?? ''}` : '/';
     // It takes what precedes a dot for a bucket, and puts the host into the URLs of queues.
@@ -76,7 +80,7 @@ export class Front {
   }
 
   async #beforeHandler(request: AppRequest, reply: AppReply): Promise<AppReply | undefined> {
-    const { sent: head } = this.#exchanges.get(request.raw) as Exchange; // `handle` has set it
+    const { sent: head, client } = this.#exchanges.get(request.raw) as Exchange; // `handle` has set it
     const isUpload = serviceOf(head) === 's3' && !isOfTags(awsRequestOf(head, this.#account.host));
     const sent = isUpload ? head : { ...head, body: (request.body as Buffer | undefined)?.toString() ?? '' };
     const asked = awsRequestOf(sent, this.#account.host);
@@ -86,23 +90,26 @@ export class Front {
     };
     if (!this.#process.step('operation', asked.name)) return reply;
     if (hasExpired(sent)) return fail(EXPIRED);
-    if (this.#isFailed('request', asked)) return fail(throttled(asked.service));
+    if (this.#isFailed('request', asked, client)) return fail(throttled(asked.service));
 
-    this.#exchanges.set(request.raw, { sent, asked, addTags: taggerOf(asked, sent, this.#account) });
+    this.#exchanges.set(request.raw, { sent, client, asked, addTags: taggerOf(asked, sent, this.#account) });
     const own = handleSetting(asked, sent, this.#account);
     if (own !== undefined) return typeof own === 'string' ? reply.send(own) : fail(own);
     const unsupported = unsupportedIn(asked, sent);
     if (unsupported !== undefined) return fail(this.#refusalOf(unsupported, asked));
-    if (asked.service === 's3') return undefined;
+    if (asked.service === 's3') {
+      const failed = failedConditionOf(asked, sent, (request.body as Buffer | undefined) ?? Buffer.alloc(0), this.#account);
+      return failed && fail(failed);
+    }
     request.body = asked.service === 'sqs' ? objectIn(sent.body) : this.#fieldsIn(sent.body);
     if (request.body === undefined) return fail(NOT_JSON);
     const hasLeft =
-      asked.name === 'ReceiveMessage' && !(await this.#deliveries.untilReady(request.body as ReceiveInput, request.raw.socket));
+      asked.name === 'ReceiveMessage' && !(await this.#deliveries.untilReady(request.body as ReceiveInput, request.raw.socket, client));
     return hasLeft ? reply.send('') : undefined;
   }
 
   #beforeResponse(request: AppRequest, reply: AppReply, payload: unknown): unknown {
-    const { sent, asked, addTags } = this.#exchanges.get(request.raw) as Exchange; // `handle` has set it
+    const { sent, client, asked, addTags } = this.#exchanges.get(request.raw) as Exchange; // `handle` has set it
     if (asked === undefined) return payload;
     const replaced = (error: AwsError): string => {
       const { status, headers, body } = errorFor(error, sent);
@@ -115,9 +122,10 @@ export class Front {
       return isUnknown ? replaced(this.#refusalOf(`${asked.name} of ${asked.service.toUpperCase()}`, asked)) : payload;
     }
     addTags?.();
+    reply.headers(chosenHeadersOf(sent));
     // A message that was received may have moved to another queue, or be due earlier than the others.
     if (!asked.isRead || asked.name === 'ReceiveMessage') this.#account.changed();
-    return !asked.isRead && this.#isFailed('written', asked) ? replaced(internalError(asked.service)) : payload;
+    return !asked.isRead && this.#isFailed('written', asked, client) ? replaced(internalError(asked.service)) : payload;
   }
 
   #fieldsIn(form: string): object {
@@ -126,8 +134,8 @@ export class Front {
     return topic === undefined ? fields : { ...fields, TopicArn: this.#account.arnOf('sns', nameIn(topic)) };
   }
 
-  #isFailed(moment: 'request' | 'written', { name }: AwsRequest): boolean {
-    if (this.#process.judgeAws(moment) === undefined) return false;
+  #isFailed(moment: 'request' | 'written', { name }: AwsRequest, client: NodeId): boolean {
+    if (this.#process.judgeAws(client, moment) === undefined) return false;
     const outcome = moment === 'request' ? 'throttled' : 'done, but fails with 500';
     this.#process.platform.tracer.emit({ type: 'service', service: this.#account.host, operation: name, outcome });
     return true;

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { S3 } from '@aws-sdk/client-s3';
+import { paginateListObjectsV2, S3 } from '@aws-sdk/client-s3';
 import { SNS } from '@aws-sdk/client-sns';
 import { SQS } from '@aws-sdk/client-sqs';
 import { describe, expect, test } from 'vitest';
@@ -89,6 +89,35 @@ describe('S3', () => {
     expect(seen).toEqual(['state=clean', 'state=a&b', 'NoSuchKey', 'a & 4', 'b 4']);
   });
 
+  test('lists every key once, in the order of its bytes', async () => {
+    const pages = await using({ buckets: ['files'] }, async ({ cloud, s3 }) => {
+      for (const key of ['Zebra', 'apple', 'Mango/1', 'Mango/2', 'kiwi', 'b/1', 'Lime']) cloud.put('files', key, '');
+      const all = [];
+      for await (const { Contents = [], CommonPrefixes = [] } of paginateListObjectsV2(
+        { client: s3, pageSize: 2 },
+        { Bucket: 'files', Delimiter: '/' },
+      ))
+        all.push([...Contents.map(({ Key }) => Key), ...CommonPrefixes.map(({ Prefix }) => Prefix)].join());
+      return all;
+    });
+    expect(pages).toEqual(['Lime', 'Zebra,Mango/', 'apple', 'kiwi,b/']);
+  });
+
+  test('checks the conditions of a request, and gives it the headers that it chooses', async () => {
+    const seen = await using({ buckets: ['files'] }, async ({ s3 }) => {
+      const object = { Bucket: 'files', Key: 'a' };
+      const { ETag } = await s3.putObject({ ...object, Body: '', ContentMD5: '1B2M2Y8AsgTpgAmY7PhCfg==' });
+      const copy = (CopySourceIfMatch) => errorOf(s3.copyObject({ Bucket: 'files', Key: 'b', CopySource: 'files/a', CopySourceIfMatch }));
+      return [
+        await errorOf(s3.putObject({ ...object, Body: 'x', ContentMD5: '1B2M2Y8AsgTpgAmY7PhCfg==' })),
+        [await copy('"0"'), await copy(ETag)],
+        (await s3.getObject({ ...object, ResponseContentDisposition: 'attachment' })).ContentDisposition,
+        [await errorOf(s3.deleteObject({ ...object, IfMatch: '"0"' })), await errorOf(s3.deleteObject({ ...object, IfMatch: ETag }))],
+      ];
+    });
+    expect(seen).toEqual(['BadDigest', ['PreconditionFailed', 'none'], 'attachment', ['PreconditionFailed', 'none']]);
+  });
+
   test('notifies a queue of a new object', async () => {
     const [message] = await using({ buckets: [{ name: 'files', notifies: 'new' }], queues: ['new'] }, async ({ s3, receive }) => {
       await s3.putObject({ Bucket: 'files', Key: 'a', Body: 'text' });
@@ -108,6 +137,15 @@ describe('SQS', () => {
       return [await poll(20), await poll(20), await poll(2)];
     });
     expect(seen).toEqual(['a@3', 'a@10', '@12']);
+  });
+
+  test('returns only the attributes that a consumer asks for', async () => {
+    const seen = await using({ queues: ['jobs'] }, async ({ cloud, receive }) => {
+      cloud.send('jobs', 'a', { MessageAttributes: { kind: { DataType: 'String', StringValue: 'mail' } } });
+      const kindWith = async (more) => (await receive('jobs', { VisibilityTimeout: 0, ...more }))[0].MessageAttributes?.kind.StringValue;
+      return [await kindWith({}), await kindWith({ MessageAttributeNames: ['All'] })];
+    });
+    expect(seen).toEqual([undefined, 'mail']);
   });
 
   test('gives no message to a client that has left', async () => {
@@ -242,6 +280,24 @@ test.each([
   [['service/aws-error-after-write'], 'jobs', ['InternalError done', 'InternalFailure done']],
 ])('%j on the queue %s gives %j', { tags: 'slow', timeout: 60_000 }, async (only, queue, expected) =>
   expect(await noticedUnder(only, queue)).toEqual(expected),
+);
+
+test.each([[undefined], [['service/aws-duplicate-message']]])(
+  'with the faults %j, a message at the start of a long test comes twice',
+  { tags: 'slow' },
+  async (only) => {
+    let repeated = 0;
+    const scenario = simulation('an early message', { faults: only ?? 'swarm' }, async (sim) => {
+      const { cloud, receive } = await start(sim, { queues: ['jobs'] });
+      cloud.send('jobs', 'a');
+      await errorOf(receive('jobs', { WaitTimeSeconds: 1 }));
+      repeated += cloud.messages('jobs').length - 1;
+      await sleep(30_000);
+    });
+    await prepareHere(scenario);
+    for (let seed = 0; seed < 30; seed++) await runHere(draw(seed, scenario, { faults }), { scenario, faults });
+    expect(repeated).toBeGreaterThanOrEqual(only === undefined ? 3 : 6);
+  },
 );
 
 test.each([

@@ -14,8 +14,13 @@ const NO_SUCH_KEY: AwsError = { status: 404, code: 'NoSuchKey', message: 'The sp
 const escaped = (text: string): string => text.replace(/[<>&"]/g, (character) => `&#${character.charCodeAt(0)};`);
 const element = (name: string, content: string | number | boolean): string => `<${name}>${content}</${name}>`;
 
-const objectOf = ({ resource, key }: Pick<AwsRequest, 'resource' | 'key'>, { stores }: Account): StoredObject | undefined =>
+export const objectOf = ({ resource, key }: Pick<AwsRequest, 'resource' | 'key'>, { stores }: Account): StoredObject | undefined =>
   stores.s3Store.buckets.get(resource)?.get(unescape(key));
+
+export function sourceOfCopy({ headers }: HttpRequest, account: Account): StoredObject | undefined {
+  const [, resource, key] = /^\/?([^/]+)\/([^?]*)/.exec(headers.get('x-amz-copy-source')?.replace(/%2F/gi, '/') ?? '') ?? [];
+  return resource === undefined || key === undefined ? undefined : objectOf({ resource, key }, account);
+}
 
 function handleTags(asked: AwsRequest, { body }: HttpRequest, account: Account): string | AwsError {
   const object = objectOf(asked, account);
@@ -69,12 +74,12 @@ export function handleSetting(asked: AwsRequest, request: HttpRequest, account: 
 }
 
 /** Call it before fauxqs stores an object, which may replace the source of a copy. Call the result afterwards, to give the object its tags. */
-export function taggerOf(asked: AwsRequest, { headers }: HttpRequest, account: Account): (() => void) | undefined {
+export function taggerOf(asked: AwsRequest, request: HttpRequest, account: Account): (() => void) | undefined {
   if (asked.name !== 'PutObject' && asked.name !== 'CopyObject') return undefined;
-  const [, resource, key] = /^\/?([^/]+)\/([^?]*)/.exec(headers.get('x-amz-copy-source') ?? '') ?? [];
-  const keepsTags = resource !== undefined && key !== undefined && headers.get('x-amz-tagging-directive') !== 'REPLACE';
+  const { headers } = request;
+  const keepsTags = asked.name === 'CopyObject' && headers.get('x-amz-tagging-directive') !== 'REPLACE';
   const given = [...new URLSearchParams(headers.get('x-amz-tagging'))];
   const own = given.map(([name, value]) => element('Tag', element('Key', escaped(name)) + element('Value', escaped(value))));
-  const tags = keepsTags ? objectOf({ resource, key }, account)?.tags : own.join('');
+  const tags = keepsTags ? sourceOfCopy(request, account)?.tags : own.join('');
   return () => void Object.assign(objectOf(asked, account) ?? {}, { tags });
 }

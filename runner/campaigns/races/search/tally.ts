@@ -38,7 +38,7 @@ function notComparedIn({ profiles, habits, skipped }: Study, rules: Rules, unmat
     ...skipped.map(({ what }) => what),
     ...messages.filter(({ leavesNoState }) => leavesNoState === true).map(({ text }) => text),
     ...habits.counters.map(labelOfCounter),
-    ...volatile.filter((path) => !names.includes(path) && kindOf(path) !== 'response'),
+    ...volatile.filter((path) => !names.includes(path) && kindOf(path) !== 'response' && !path.includes(pollSource(''))),
     ...(times?.jittered ?? []).map((path) => `${path} (within a day)`),
     ...records.filter((path) => !ignored.includes(path)).map((path) => `${path} (after a rejection or interruption)`),
   ];

@@ -108,6 +108,8 @@ export const awsKind: StoreKind = {
     'lost update': CONDITIONAL_WRITE,
     'check then insert': CONDITIONAL_WRITE,
     'check then update': CONDITIONAL_WRITE,
+    'unsafe recovery':
+      'A message comes again if its consumer is interrupted before it deletes it. Store the id of the work in the same write as its effect, and skip work whose id is there.',
     'partial write': 'AWS has no transactions. Choose keys with which a retry completes the work, or let a job remove what is left.',
   },
   isOfMessages: (source) => !source.startsWith(resourceSource('bucket', '')),

@@ -40,3 +40,15 @@ test.each([
   const call = { peer: 'bank', method: 'POST', path: '/pay', headers: new Map(Object.entries(headers)), body: JSON.stringify(body) };
   expect(callFacts([call, call]).facts).toHaveLength(count);
 });
+
+test('the id of a request in JSON-RPC is not compared', () => {
+  const call = (id: number) => ({
+    peer: 'api',
+    method: 'POST',
+    path: '/',
+    operation: 'pay',
+    headers: new Map(),
+    body: JSON.stringify({ jsonrpc: '2.0', method: 'pay', id }),
+  });
+  expect(callFacts([call(1)]).facts).toEqual(callFacts([call(2)]).facts);
+});

@@ -1,4 +1,5 @@
 /** The complete HTTP requests and mails among the bytes of a connection. */
+import { jsonRpcOperationOf } from '../../../core/operations/json-rpc.js';
 import { requestOperationOf } from '../../../core/operations/request-operation.js';
 import { type HttpMessage, httpMessagesIn } from '../../../wire/http.js';
 import { decoded } from '../../bodies.js';
@@ -35,7 +36,18 @@ export const IDEMPOTENCY_FIELD =
 
 export const sourceOfCall = ({ method, peer, path, operation }: Call): string => callSource(callRoute(method, peer, path, operation));
 
-export const contentOfCall = ({ body, headers }: Call): unknown => structured(body, headers.get('content-type'));
+/** The id of a request in JSON-RPC only pairs it with its response. */
+function withoutRpcId(content: unknown): unknown {
+  if (jsonRpcOperationOf(content) === undefined) return content;
+  const { id: _id, ...rest } = content as Readonly<Record<string, unknown>>;
+  return rest;
+}
+
+export function contentOfCall({ body, headers, operation }: Call): unknown {
+  const content = structured(body, headers.get('content-type'));
+  if (operation === undefined) return content;
+  return Array.isArray(content) ? content.map(withoutRpcId) : withoutRpcId(content);
+}
 
 /** The credential that a call presents, without its scheme, such as `Bearer`. */
 export function credentialsOf({ headers }: Call): readonly string[] {

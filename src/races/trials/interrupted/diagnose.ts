@@ -4,7 +4,7 @@ import { factsIn, jobStateOf, sourcesOf } from '../../facts.js';
 import type { Message } from '../../observation.js';
 import type { Profile } from '../../profile.js';
 import { isCall } from '../../sources.js';
-import { isToStore } from '../../stores/lookup.js';
+import { isOutgoing, isToStore } from '../../stores/lookup.js';
 import { canJoin } from '../../transactions.js';
 import type { Diagnosis, Objection, PlannedTrial, Problem } from '../planned-trial.js';
 import { FOR_REPEATED_CALL, hasJob, lacksTransaction, remedyFor, remedyInStore, storesOf } from '../remedies.js';
@@ -73,10 +73,13 @@ function kindAfterRetry({ outcome, expected }: Objection, sources: readonly stri
   return calls.some(hasMore) ? 'repeated call' : 'missing call';
 }
 
-function kindOfState({ recoveryMs, settlesMs }: Retried, objection: Objection, sources: readonly string[]): Kind {
+function kindOfState({ recoveryMs, settlesMs, worker }: Retried, culprit: Profile, objection: Objection, sources: readonly string[]): Kind {
   if (objection.problem === INTERRUPTION_PROBLEMS.retry) return kindAfterRetry(objection, sources);
   const failedJobs = objection.outcome.state.filter((fact) => jobStateOf(fact) === 'failed');
   if (sourcesOf(failedJobs).some((source) => sources.includes(source))) return 'failed job';
+  // A message may come again within the usual wait.
+  const consumes = culprit.workerMessages.some(({ verb, writes }) => verb === 'delete' && [...writes].some(isOutgoing));
+  if (worker !== undefined && consumes) return 'unsafe recovery';
   return (recoveryMs ?? settlesMs) === undefined ? 'partial write' : 'unsafe recovery';
 }
 
@@ -130,7 +133,7 @@ export function diagnoseInterruption(
   sources: readonly string[],
 ): Diagnosis {
   const culprit = profiles[0] as Profile;
-  const kind = KINDS.get(objection.problem) ?? kindOfState(trial, objection, sources);
+  const kind = KINDS.get(objection.problem) ?? kindOfState(trial, culprit, objection, sources);
   const isLostWork = OF_MISSING_WORK.includes(objection.problem) && kind !== LOST;
   return { kind, culprit, ...(isLostWork && { group: LOST, refines: LOST }), remedy: remedyOf(kind, trial, culprit, sources) };
 }
