@@ -36,7 +36,7 @@ const COSTLY: ReadonlySet<Term['kind']> = new Set(['forall', 'exists', 'choose',
 const NO_VALUE = 'the variable has no value yet; assign it in an earlier conjunct';
 
 /** Binds one name, or the names of a tuple. */
-export function bind(value: Value, width: number, outer: Bindings): Bindings {
+function bind(value: Value, width: number, outer: Bindings): Bindings {
   if (width === 0) return new Bindings(value, outer);
   const items = asSequence(value);
   if (items.length !== width) throw notA(`a tuple of length ${width}`, value);

@@ -1,6 +1,7 @@
 /** The parts of TLA+ that no generated spec has. The full suite also gives each model to TLC. */
 import { describe, expect, test } from 'vitest';
 import { tlc } from '../../fixtures/installed-tlc.js';
+import { SYNTAX, SYNTAX_MODEL } from '../../fixtures/tla-syntax.js';
 import { DEFAULT_BOUNDS } from '../model-checkers/model-checker.js';
 import { checkModel } from './search.js';
 
@@ -137,6 +138,19 @@ describe.each(MODELS)('%s', (_, body, config, result) => {
   test.skipIf(tlc === undefined)('in TLC', { tags: 'full' }, async () =>
     expect(summaryOf(await tlc.check(modelOf(body, config), { traceless: true }))).toBe(result),
   );
+});
+
+describe('layout and precedence give each expression its value', () => {
+  const stopped = (source) => ({
+    ...SYNTAX_MODEL,
+    source: source.replace('====', 'Never == values = <<>>\n===='),
+    config: `${SYNTAX_MODEL.config}INVARIANT Never\n`,
+  });
+  const expectValues = ({ trace }) => expect(SYNTAX.map(([text], at) => [text, trace[0].state.values[at]])).toEqual(SYNTAX);
+
+  test.each(['\n', '\r\n'])('with the line end %j', (end) => expectValues(checked(stopped(SYNTAX_MODEL.source.replaceAll('\n', end)))));
+
+  test.skipIf(tlc === undefined)('in TLC', { tags: 'full' }, async () => expectValues(await tlc.check(stopped(SYNTAX_MODEL.source))));
 });
 
 test('a counterexample of a temporal property has its name, and the actions of its cycle', () => {

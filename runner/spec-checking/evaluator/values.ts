@@ -270,7 +270,7 @@ function kindOf(value: Value): string {
   return value instanceof SetValue ? 'set' : 'function';
 }
 
-export const described = (value: Value): string => `the ${kindOf(value)} ${shown(value)}`;
+const described = (value: Value): string => `the ${kindOf(value)} ${shown(value)}`;
 
 export const notA = (kind: string, value: Value): EvaluationError => new EvaluationError(`${described(value)} is not ${kind}`);
 
