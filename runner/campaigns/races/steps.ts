@@ -29,8 +29,10 @@ function actionOf(event: TraceEvent): Action | undefined {
   if (body.type === 'request' && 'to' in body && 'body' in body) {
     // What is observed has more detail, but may be missing or belong to another call if a held one is overtaken.
     const own = String(body.body);
-    const named = withOperation(own, (body as Named).operation);
-    const subject = request.startsWith(named) || withoutOperations(request).startsWith(own) ? request : named;
+    const { operation } = body as Named;
+    const named = withOperation(own, operation);
+    const unsent = operation !== undefined && request === '' ? ', which is never sent' : '';
+    const subject = request.startsWith(named) || withoutOperations(request).startsWith(own) ? request : named + unsent;
     return withText({ kind: 'call', peer: shownText(String(body.to)), subject: shownText(subject) });
   }
   if (request === '') return undefined;
