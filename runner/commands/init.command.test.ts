@@ -69,7 +69,7 @@ test('writes the workflow of a package at the root of its repository, and keeps 
   expect(kelpie('init', 'packages/my api').stdout).toContain("  cd 'packages/my api'\n");
   const workflow = readFileSync(join(folder, '.github/workflows/simulation-packages-my-api.yml'), 'utf8');
   expect(workflow).toContain('timeout-minutes: 30');
-  expect(workflow).toMatch(/run: npm ci\n +#[\s\S]*- run: npx kelpie-dst storm --seeds .*\n +working-directory: packages\/my api\n/);
+  expect(workflow).toMatch(/run: npm ci\n +#[\s\S]*- run: npx kelpie-dst storm --budget .*\n +working-directory: packages\/my api\n/);
   expect(workflow).toContain('path: packages/my api/found');
   expect(['.github', 'kelpie-dst.config.ts'].filter((name) => existsSync(join(project, name)))).toEqual([]);
 });
