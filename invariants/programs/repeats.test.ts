@@ -126,6 +126,23 @@ describe('a repeat', () => {
     expect(judged((first) => first.effect('b'))).toMatch(/gets 1 again/);
   });
 
+  it('is bound to a read of a repeat only by an effect that the repeat has had first', () => {
+    const judged = (ofFirstRun, ofSecondRun) => {
+      const begin = request();
+      ofFirstRun(begin());
+      const second = begin();
+      second.call('read', '1');
+      ofSecondRun(second);
+      const third = begin();
+      third.call('read', '2');
+      third.call('a', '1');
+      return third.ends();
+    };
+    const hasEffect = (run) => run.effect('a');
+    expect(judged(hasEffect, (run) => run.call('a', '1'))).toBeUndefined();
+    expect(judged(() => undefined, hasEffect)).toMatch(/gets 1 again/);
+  });
+
   it('may leave out a read, and is not rejected for that', () => {
     const run = after((first) => [first.call('read', '1'), first.effect('a')]);
     run.call('a', '1');

@@ -426,7 +426,7 @@ export function syncImports(): void {
 }
 
 /** A value of the global object, which the platform may not have. */
-export function globalValue(name: string): unknown {
+function globalValue(name: string): unknown {
   return Reflect.get(globalThis, name);
 }
 

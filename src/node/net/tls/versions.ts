@@ -1,7 +1,7 @@
 /** The versions of TLS that the options of a client or server allow. */
 import tls from 'node:tls';
 
-export const NEWEST = 'TLSv1.3';
+const NEWEST = 'TLSv1.3';
 /** In the order of their names. */
 const VERSIONS = ['TLSv1', 'TLSv1.1', 'TLSv1.2', NEWEST];
 
