@@ -187,6 +187,10 @@ test('an action property under \\A is violated by a step, and not by a cycle', (
   expect(falling).toMatchObject({ verdict: 'violated', invariant: 'Rises', depth: 3 });
 });
 
+test('a configuration without a behaviour is an error if the module has variables', () => {
+  expect(() => checked(modelOf("VARIABLE x\nInit == x = 0\nNext == x' = x", ''))).toThrow('either SPECIFICATION, or INIT and NEXT');
+});
+
 test('PlusCal that is not translated gets its remedy', () => {
   expect(() => checked(modelOf('(* --algorithm A begin skip end algorithm *)', 'SPECIFICATION Spec'))).toThrow('translate its PlusCal');
 });

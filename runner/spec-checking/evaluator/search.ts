@@ -139,8 +139,8 @@ export function checkModel(model: Model, options: SearchOptions & { readonly tra
   const program = new Program(model);
   const { specification, init, next, invariants, properties } = program.config;
   program.checkAssumptions();
-  // Such a configuration only checks the assumptions. The depth is the one that TLC reports.
-  if ((specification ?? init ?? next ?? invariants[0] ?? properties[0]) === undefined)
+  // A module without variables may have only its assumptions checked. The depth is the one that TLC reports.
+  if (program.machine.variables.length === 0 && (specification ?? init ?? next ?? invariants[0] ?? properties[0]) === undefined)
     return { verdict: 'holds', distinctStates: 0, depth: 1, trace: [] };
   const behaviour = program.behaviour();
   const requirements = requirementsOf(program);
