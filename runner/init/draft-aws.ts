@@ -1,4 +1,5 @@
 /** What `init` drafts for a program with the AWS SDK: values for its variables, and the buckets, queues and topics that they name. */
+import { ACCOUNT_ID, DEFAULT_REGION } from '../../src/servers/aws/options.js';
 import { quoted } from './literals.js';
 
 const S3_CLIENTS = ['@aws-sdk/client-s3', 'aws-sdk', 'minio'];
@@ -10,8 +11,6 @@ const WORDS = /(?:^|_)(?:AWS|S3|SQS|SNS|MINIO|R2|BUCKET)(?:_|$)|STORAGE_(?:END_?
 const WITH_QUEUES = new RegExp(`${WORDS.source}|(?:QUEUE|DLQ)_URL$`);
 /** Every program gets these from `aws()`. */
 export const PROVIDED = /^AWS_(?:ENDPOINT_URL|(?:DEFAULT_)?REGION|ACCESS_KEY_ID|SECRET_ACCESS_KEY)$/;
-const REGION = 'us-east-1';
-const ACCOUNT = '000000000000';
 
 const KINDS = {
   buckets: /BUCKET(?:_NAME)?$|(?:^|_)BUCKET_(?!.*(?:URL|REGION|ENDPOINT|HOST|PREFIX|PATH|ACL|KEY|SECRET))\w+$/,
@@ -36,13 +35,13 @@ function resourceOf(variable: string): string {
 
 export function awsValueOf(variable: string, host: string): string | undefined {
   const kind = kindOf(variable);
-  if (kind === 'topics') return `arn:aws:sns:${REGION}:${ACCOUNT}:${resourceOf(variable)}`;
-  if (kind !== undefined) return variable.endsWith('URL') ? `http://${host}/${ACCOUNT}/${resourceOf(variable)}` : resourceOf(variable);
+  if (kind === 'topics') return `arn:aws:sns:${DEFAULT_REGION}:${ACCOUNT_ID}:${resourceOf(variable)}`;
+  if (kind !== undefined) return variable.endsWith('URL') ? `http://${host}/${ACCOUNT_ID}/${resourceOf(variable)}` : resourceOf(variable);
   // The client of MinIO takes a name and a port.
   if (/HOST(?:NAME)?$|^MINIO_END_?POINT$/.test(variable)) return host;
   if (/END_?POINT|UR[LI]$/.test(variable)) return `http://${host}`;
   if (variable.endsWith('PORT')) return '9000';
-  if (variable.endsWith('REGION')) return REGION;
+  if (variable.endsWith('REGION')) return DEFAULT_REGION;
   return /ACCESS_?KEY|SECRET|KEY_ID$/.test(variable) ? 'made-up-for-simulations' : undefined;
 }
 

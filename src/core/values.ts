@@ -9,6 +9,9 @@ export const messageOf = (error: unknown): string => (error instanceof Error ? e
 export const messageWithCause = (error: unknown): string =>
   `${messageOf(error)}${error instanceof Error && error.cause !== undefined ? ` (${messageOf(error.cause)})` : ''}`;
 
+/** Marks the end of a string that was longer. */
+export const cut = (text: string, length: number): string => (text.length <= length ? text : `${text.slice(0, length)}...`);
+
 /** 32 bits as eight digits. */
 export const hex = (word: number): string => (word >>> 0).toString(16).padStart(8, '0');
 

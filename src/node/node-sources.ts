@@ -12,10 +12,9 @@ import { compileFunction } from 'node:vm';
 import zlib from 'node:zlib';
 import { TIMER_MILLIS_MAX } from '../core/time.js';
 import { loading } from '../sim/guard/gate.js';
-import { OTHER_NODE_REMEDY } from './net/internals.js';
+import { changedInNode } from './net/internals.js';
 import { fileURLToPath } from './linux/file-urls.js';
 import { SIGNALS } from './linux/constants.js';
-import { UsageError } from '../core/usage-error.js';
 
 type Exports = Readonly<Record<string, unknown>>;
 type Evaluate = (...parameters: readonly unknown[]) => void;
@@ -30,12 +29,10 @@ export function sourceInNode(name: string): string | undefined {
 
 const compiled = new Map<string, Evaluate>();
 
-function changed(part: string): never {
-  throw new UsageError(`Node ${process.version} has changed ${part}, which simulations rely on; ${OTHER_NODE_REMEDY}`);
-}
-
 const compile = (name: string): Evaluate =>
-  loading(() => compileFunction(sourceInNode(name) ?? changed(`its module ${name}`), PARAMETERS, { filename: `node:${name}` }) as Evaluate);
+  loading(
+    () => compileFunction(sourceInNode(name) ?? changedInNode(`its module ${name}`), PARAMETERS, { filename: `node:${name}` }) as Evaluate,
+  );
 
 function DirentFromStats(name: string, stats: Stats, directory: string): Dirent {
   const entry = Reflect.construct(Dirent, [name, null, directory]) as Dirent;
@@ -80,7 +77,7 @@ const SHARED: Readonly<Record<string, object>> = {
 export function nodeSources(own: Readonly<Record<string, object>>): (name: string) => Exports {
   const loaded = new Map<string, { exports: object }>();
   const seen = own['process'] ?? { platform: 'linux', nextTick: process.nextTick };
-  const binding = (name: string): object => BINDINGS[name] ?? changed(`its use of the binding ${name}`);
+  const binding = (name: string): object => BINDINGS[name] ?? changedInNode(`its use of the binding ${name}`);
   let primordials: object | undefined;
 
   function evaluate(name: string, module = { exports: {} }): void {

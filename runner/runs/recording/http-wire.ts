@@ -4,6 +4,7 @@ import { isSecretName } from '../../../reports/credentials.js';
 import { operationBegunBy, withOperation } from '../../../src/core/operations/request-operation.js';
 import { MASK } from '../../../src/core/secrets/known-secrets.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
+import { cut } from '../../../src/core/values.js';
 import { headOf } from '../../../src/sim/injection/step-labels.js';
 import {
   type Direction,
@@ -16,7 +17,7 @@ import {
 } from '../../../src/wire/http.js';
 import { WebSocketReader } from '../../../src/wire/websocket.js';
 import type { Write } from './call-origins.js';
-import { cut, messagesOf, observe } from './observe.js';
+import { messagesOf, observe } from './observe.js';
 
 /** Bytes of a message that are kept. */
 const KEPT_MAX = 8_192;

@@ -1,6 +1,7 @@
 /** Adds to what is known of a recorded event. */
 import type { Observed } from '../../../src/core/observed.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
+import { cut } from '../../../src/core/values.js';
 
 export function observe(event: TraceEvent, more: Observed): void {
   event.observed = { ...event.observed, ...more };
@@ -14,5 +15,3 @@ export const messagesOf = (texts: readonly string[]): Pick<Observed, 'messages' 
   messages: texts.map((text) => cut(text.replace(/\s+/g, ' ').trim(), MESSAGE_LENGTH_MAX)),
   uncut: texts.join(' ').slice(0, UNCUT_LENGTH_MAX),
 });
-
-export const cut = (text: string, length: number): string => (text.length <= length ? text : `${text.slice(0, length)}...`);

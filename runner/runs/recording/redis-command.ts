@@ -1,7 +1,7 @@
 /** Collects what one command of a Redis host does, with the commands of its script or transaction. */
 import { MASK } from '../../../src/core/secrets/known-secrets.js';
 import type { Observed } from '../../../src/core/observed.js';
-import { cut } from './observe.js';
+import { cut } from '../../../src/core/values.js';
 
 const [WORD_MAX, COMMAND_MAX, REPLY_MAX] = [48, 110, 80];
 const INNER_MAX = 6;

@@ -256,7 +256,8 @@ export class Expressions {
       case 'call':
         return this.#call(term);
       case 'let': {
-        const [enter, body] = [this.entry(term), value(0)];
+        const enter = this.entry(term);
+        const body = value(0);
         return (bindings) => body(enter(bindings));
       }
       case 'and':
@@ -269,11 +270,14 @@ export class Expressions {
         };
       }
       case 'implies': {
-        const [premise, conclusion] = [condition(0), condition(1)];
+        const premise = condition(0);
+        const conclusion = condition(1);
         return (bindings) => !premise(bindings) || conclusion(bindings);
       }
       case 'if': {
-        const [test, yes, no] = [condition(0), value(1), value(2)];
+        const test = condition(0);
+        const yes = value(1);
+        const no = value(2);
         return (bindings) => (test(bindings) ? yes(bindings) : no(bindings));
       }
       case 'case': {
@@ -292,7 +296,8 @@ export class Expressions {
         return this.unchanged(partOf(term, 0));
       case 'box':
       case 'angle': {
-        const [action, isUnchanged] = [condition(0), this.unchanged(partOf(term, 1))];
+        const action = condition(0);
+        const isUnchanged = this.unchanged(partOf(term, 1));
         return term.kind === 'box'
           ? (bindings) => action(bindings) || isUnchanged(bindings)
           : (bindings) => action(bindings) && !isUnchanged(bindings);
@@ -302,21 +307,27 @@ export class Expressions {
         return (bindings) => machine.isEnabled(action, bindings, term.substituted);
       }
       case 'exists': {
-        const [choices, holds] = [this.choices(term), condition(-1)];
+        const choices = this.choices(term);
+        const holds = condition(-1);
         return (bindings) => choices(bindings, holds);
       }
       case 'forall': {
-        const [choices, holds] = [this.choices(term), condition(-1)];
+        const choices = this.choices(term);
+        const holds = condition(-1);
         const fails: Code<boolean> = (bindings) => !holds(bindings);
         return (bindings) => !choices(bindings, fails);
       }
       case 'choose': {
-        const [set, holds, width] = [this.set(partOf(term, 0)), condition(-1), itemAt(term.widths, 0)];
+        const set = this.set(partOf(term, 0));
+        const holds = condition(-1);
+        const width = itemAt(term.widths, 0);
         return (bindings) =>
           set(bindings).items.find((item) => holds(bind(item, width, bindings))) ?? this.#fail(term, 'no member satisfies its condition');
       }
       case 'filter': {
-        const [set, holds, width] = [this.set(partOf(term, 0)), condition(-1), itemAt(term.widths, 0)];
+        const set = this.set(partOf(term, 0));
+        const holds = condition(-1);
+        const width = itemAt(term.widths, 0);
         const text = (): string => sourceOf(term.place);
         return (bindings) => {
           const members = set(bindings);
@@ -325,7 +336,8 @@ export class Expressions {
         };
       }
       case 'image': {
-        const [choices, body] = [this.choices(term), value(-1)];
+        const choices = this.choices(term);
+        const body = value(-1);
         return (bindings) => {
           const members: Value[] = [];
           choices(bindings, (inner) => members.push(body(inner)) < 0);
@@ -366,7 +378,8 @@ export class Expressions {
         };
       }
       case 'apply': {
-        const [fn, key] = [this.#applied(partOf(term, 0)), value(1)];
+        const fn = this.#applied(partOf(term, 0));
+        const key = value(1);
         return (bindings) => {
           const whole = fn(bindings);
           const argument = key(bindings);
@@ -411,7 +424,8 @@ export class Expressions {
     const { definition, parts } = term;
     const { meaning } = definition;
     if (meaning !== undefined && 'compute' in meaning) return this.#native(term, meaning);
-    const [enter, body] = [this.entry(term), this.#body(definition)];
+    const enter = this.entry(term);
+    const body = this.#body(definition);
     if (parts.length > 0 || meaning === undefined || !term.isClosed) return (bindings) => body(enter(bindings));
     // All uses of a definition without parameters share its value.
     const shared = this.#shared.get(definition) ?? this.#kept(term, body, !COSTLY.has(meaning.kind));

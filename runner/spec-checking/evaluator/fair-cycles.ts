@@ -67,7 +67,9 @@ class Product {
     }
     this.#offsets.push(this.#targets.length);
     const { size } = this.#nodes;
-    [this.#groups, this.#orders, this.#lows] = [new Int32Array(size), new Int32Array(size), new Int32Array(size)];
+    this.#groups = new Int32Array(size);
+    this.#orders = new Int32Array(size);
+    this.#lows = new Int32Array(size);
   }
 
   /** Of the fair components, the one that is nearest to a first state. */
@@ -110,7 +112,8 @@ class Product {
 
   /** Tarjan's algorithm, with a stack of its own because paths are long. */
   #componentsOf(whole: Component): Component[] {
-    const [orders, lows] = [this.#orders, this.#lows];
+    const orders = this.#orders;
+    const lows = this.#lows;
     const isInner = this.#select(whole);
     const components: Component[] = [];
     const waiting: number[] = [];

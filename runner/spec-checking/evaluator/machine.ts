@@ -1,4 +1,5 @@
 /** What an evaluation reads besides its term: the values of bound names, the current state, and the next state as far as it is known. */
+import { cut } from '../../../src/core/values.js';
 import { ModelCheckError } from '../model-checkers/model-check-error.js';
 import { FalseAssertion } from './standard-modules.js';
 import { type Definition, errorAt, sourceOf, type Term } from './terms.js';
@@ -244,7 +245,7 @@ export class Machine {
       return value === undefined || (typeof value === 'object' && value.hash === 0) ? [] : `${name} = ${shown(value)}`;
     });
     const all = values.join(', ');
-    const state = all === '' ? '' : `; the state is ${all.slice(0, STATE_LENGTH_MAX)}${all.length > STATE_LENGTH_MAX ? '...' : ''}`;
+    const state = all === '' ? '' : `; the state is ${cut(all, STATE_LENGTH_MAX)}`;
     if (error instanceof FalseAssertion)
       return errorAt('evaluation', place, `the assertion ${sourceOf(place)} fails with ${error.message}${state}`);
     const why = isOverflow ? 'its recursion is too deep, or has no end' : (error as Error).message;

@@ -205,10 +205,7 @@ export function exploreModel(model: Model, options: SearchOptions): StoredGraph 
       `${model.configName}: ${failure.invariant ?? failure.verdict} fails, so the state graph of ${model.module} is incomplete`,
     );
   const plains = new Map<Value, TlaValue>();
-  const plain = (value: Value): TlaValue => {
-    if (!plains.has(value)) plains.set(value, plainOf(value));
-    return plains.get(value) ?? false;
-  };
+  const plain = (value: Value): TlaValue => plains.getOrInsertComputed(value, plainOf);
   const { space, initialCount } = search;
   return StateGraph.build({
     module: model.module,

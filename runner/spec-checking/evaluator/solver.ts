@@ -81,7 +81,9 @@ export class Solvers {
       case 'exists':
         return this.exists(expressions.choices(term), inner(partOf(term, -1), HOLDS), rest);
       case 'if': {
-        const [test, yes, no] = [expressions.condition(partOf(term, 0)), inner(partOf(term, 1), rest), inner(partOf(term, 2), rest)];
+        const test = expressions.condition(partOf(term, 0));
+        const yes = inner(partOf(term, 1), rest);
+        const no = inner(partOf(term, 2), rest);
         return (bindings, then) => (test(bindings) ? yes(bindings, then) : no(bindings, then));
       }
       case 'case': {
@@ -93,7 +95,8 @@ export class Solvers {
       case 'call': {
         const body = term.kind === 'let' ? partOf(term, 0) : bodyOf(term.definition);
         if (body === undefined) return undefined;
-        const [enter, solver] = [expressions.entry(term), deferred(() => inner(body, HOLDS))];
+        const enter = expressions.entry(term);
+        const solver = deferred(() => inner(body, HOLDS));
         return (bindings, then) => solver(enter(bindings), after(rest, bindings, then));
       }
       default:
@@ -115,7 +118,8 @@ export class Solvers {
     const index = this.#variableOf(term, undefined, false) ?? -1;
     const body = term.kind === 'call' && term.parts.length === 0 ? bodyOf(term.definition) : undefined;
     if (index < 0 && term.kind === 'call' && body !== undefined) {
-      const [enter, solver] = [this.#expressions.entry(term), this.#kept(body)];
+      const enter = this.#expressions.entry(term);
+      const solver = this.#kept(body);
       return (bindings, then) => solver(enter(bindings), after(rest, bindings, then));
     }
     const test = this.#test(this.#expressions.unchanged(term), rest);
@@ -178,7 +182,8 @@ export class Solvers {
       case 'and':
         return this.all(conjunctsOf(term), rest);
       case 'implies': {
-        const [premise, conclusion] = [expressions.condition(partOf(term, 0)), this.of(partOf(term, 1), rest)];
+        const premise = expressions.condition(partOf(term, 0));
+        const conclusion = this.of(partOf(term, 1), rest);
         return (bindings, then) => (premise(bindings) ? conclusion(bindings, then) : rest(bindings, then));
       }
       case 'forall':
@@ -192,7 +197,8 @@ export class Solvers {
       case 'unchanged':
         return this.#isPrimed ? this.unchanged(partOf(term, 0), rest) : test();
       case 'box': {
-        const [action, stutter] = [this.of(partOf(term, 0), rest), this.unchanged(partOf(term, 1), rest)];
+        const action = this.of(partOf(term, 0), rest);
+        const stutter = this.unchanged(partOf(term, 1), rest);
         return (bindings, then) => action(bindings, then) || stutter(bindings, then);
       }
       case 'angle':
@@ -221,7 +227,9 @@ export class Solvers {
   #forall(term: TermOf<'forall'>, rest: Solver): Solver {
     const machine = this.#machine;
     const body = partOf(term, -1);
-    const [choices, solver, holds] = [this.#expressions.choices(term), this.of(body), this.#expressions.condition(body)];
+    const choices = this.#expressions.choices(term);
+    const solver = this.of(body);
+    const holds = this.#expressions.condition(body);
     return (bindings, then) => {
       const all: Bindings[] = [];
       choices(bindings, (inner) => all.push(inner) < 0);
@@ -251,9 +259,11 @@ export class Solvers {
 
   #assignment(term: TermOf<'call'>, rest: Solver, test: Solver): Solver {
     const machine = this.#machine;
-    const [left, right] = [partOf(term, 0), partOf(term, 1)];
+    const left = partOf(term, 0);
+    const right = partOf(term, 1);
     const known = this.#variableOf(left, undefined, this.#isPrimed);
-    const [value, set] = [this.#expressions.value(right), this.#expressions.set(right)];
+    const value = this.#expressions.value(right);
+    const set = this.#expressions.set(right);
     const isEquation = term.name === '=';
     return (bindings, then) => {
       const index = known ?? this.#variableOf(left, bindings, this.#isPrimed) ?? -1;

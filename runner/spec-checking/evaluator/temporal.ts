@@ -100,12 +100,11 @@ export class TemporalReader {
 
   #fairness(term: TermOf<'weak' | 'strong'>, bindings: Bindings): Formula {
     const { expressions, steps, machine } = this.#program;
-    const [action, subscript] = [partOf(term, 0), partOf(term, 1)];
-    const [solver, holds, isUnchanged] = [
-      steps.changing(action, subscript, HOLDS),
-      expressions.condition(action),
-      expressions.unchanged(subscript),
-    ];
+    const action = partOf(term, 0);
+    const subscript = partOf(term, 1);
+    const solver = steps.changing(action, subscript, HOLDS);
+    const holds = expressions.condition(action);
+    const isUnchanged = expressions.unchanged(subscript);
     const disabled = not(this.#condition(term, (inner) => machine.isEnabled(solver, inner, term.substituted), bindings));
     const taken = this.#condition(term, (inner) => !isUnchanged(inner) && holds(inner), bindings);
     return term.kind === 'weak'

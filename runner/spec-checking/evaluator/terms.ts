@@ -3,8 +3,8 @@
  * the terms below, in which every name is resolved. `program.ts` applies the configuration. `expressions.ts` compiles a term to a function that
  * gives its value, and `solver.ts` to one that enumerates the states in which it holds. `search.ts` explores those, and `liveness.ts` checks the temporal properties.
  */
-import type { ModelCheckErrorCode } from '../model-checkers/model-check-error.js';
-import { ModelCheckError } from '../model-checkers/model-check-error.js';
+import { cut } from '../../../src/core/values.js';
+import { ModelCheckError, type ModelCheckErrorCode } from '../model-checkers/model-check-error.js';
 import { type Module, positionOf } from '../model-checkers/tla/syntax.js';
 import type { Atoms } from './atoms.js';
 import type { Atom, Value } from './values.js';
@@ -162,7 +162,7 @@ const SOURCE_LENGTH_MAX = 160;
 export function sourceOf({ module, from, to }: Place): string {
   const tokens = module.tokens.filter((token) => token.to > from && token.from < to);
   const text = tokens.map((token, at) => (at === 0 || tokens[at - 1]?.to === token.from ? token.text : ` ${token.text}`)).join('');
-  return text.length <= SOURCE_LENGTH_MAX ? text : `${text.slice(0, SOURCE_LENGTH_MAX)}...`;
+  return cut(text, SOURCE_LENGTH_MAX);
 }
 
 export const errorAt = (code: ModelCheckErrorCode, { module, from }: Pick<Place, 'module' | 'from'>, message: string): ModelCheckError =>

@@ -3,6 +3,8 @@
  * finds states. As in TLC, comparing values of different kinds is an error, except for model values.
  */
 
+import { cut } from '../../../src/core/values.js';
+
 export type Value = boolean | number | Atom | SetValue | FunctionValue;
 
 /** An expression has no value. The message says why, and the caller adds where. */
@@ -261,7 +263,7 @@ const SHOWN_LENGTH_MAX = 120;
 /** For a message. */
 export function shown(value: Value): string {
   const text = value instanceof SetValue && value.lazy !== undefined ? value.lazy.text() : textOf(value);
-  return text.length <= SHOWN_LENGTH_MAX ? text : `${text.slice(0, SHOWN_LENGTH_MAX)}...`;
+  return cut(text, SHOWN_LENGTH_MAX);
 }
 
 function kindOf(value: Value): string {

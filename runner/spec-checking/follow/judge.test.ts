@@ -232,11 +232,13 @@ Next == Tick \/ \E t \in 0..100 : Read(t)
     const read = (time) => ({ action: 'Read', args: [time] });
     await expectAll(mappingOf(source, 'INIT Init\nNEXT Next', { hidden: ['Tick'] }), [
       [[read(1), read(40)], 'accepted'],
-      [[read(70)], 'up to 64 hidden steps in a row'],
+      [[read(70)], `undecided: ${isTlc ? 'TLC found no execution with' : 'no execution has'} up to 64 hidden steps in a row`],
     ]);
     // TLC tries every argument in each state, so with many of them a slow machine reaches the bound of time first.
     const wide = source.replace('Init == time = 0', 'Init == time \\in 1..120000').replace('0..100', '{0}');
-    await expectAll(mappingOf(wide, 'INIT Init\nNEXT Next'), [[[read(0)], '100000 states']]);
+    await expectAll(mappingOf(wide, 'INIT Init\nNEXT Next'), [
+      [[read(0)], `undecided: ${isTlc ? 'TLC has reached its bound of' : 'the steps fit more than'} 100000 states`],
+    ]);
   });
 
   test('agrees with brute force on random steps with hidden actions and partial states', async () => {

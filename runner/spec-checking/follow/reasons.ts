@@ -1,6 +1,6 @@
 /** The words for why a spec does not allow a step. The evaluator and TLC find the same reasons. */
 import type { LoggedStep } from '../../../src/core/mapping.js';
-import { isObject } from '../../../src/core/values.js';
+import { cut, isObject } from '../../../src/core/values.js';
 import type { SourceModule } from './definitions.js';
 import { type Reason, valueText } from './follow.js';
 import type { FollowedSpec } from './followed-spec.js';
@@ -9,7 +9,6 @@ import { sentenceOf, sentenceOfDefinition } from './sentences.js';
 
 const TEXT_LENGTH_MAX = 200;
 const STATE_LENGTH_MAX = 1_200;
-const cut = (text: string, length = TEXT_LENGTH_MAX): string => (text.length <= length ? text : `${text.slice(0, length)}...`);
 
 export const withState = (reason: Reason, state: string): Reason => ({ ...reason, state: cut(state, STATE_LENGTH_MAX) });
 
@@ -30,7 +29,7 @@ export function falseConjunct(
   const definition = spec.byName.get(action);
   const sentence = definition?.file.module === file.module ? sentenceOf(tokens, definition, spec) : undefined;
   return {
-    why: `${cut(text)} is false (${placeOf(tokens, file)})`,
+    why: `${cut(text, TEXT_LENGTH_MAX)} is false (${placeOf(tokens, file)})`,
     sentence: sentence?.replaceAll(/\{(\w+)\}/g, (all, name: string) => {
       const arg = args[definition === undefined ? -1 : parametersOf(definition).indexOf(name)] ?? all;
       return typeof arg === 'string' ? arg : valueText(arg);
@@ -40,7 +39,7 @@ export function falseConjunct(
 
 /** @param shown the value that the spec has */
 export const differingValue = (variable: string, logged: unknown, shown: string): Reason => ({
-  why: `it has ${variable} = ${cut(valueText(logged))}, and the spec ${variable} = ${cut(shown)}`,
+  why: `it has ${variable} = ${cut(valueText(logged), TEXT_LENGTH_MAX)}, and the spec ${variable} = ${cut(shown, TEXT_LENGTH_MAX)}`,
 });
 
 /** For an invariant or a property. */

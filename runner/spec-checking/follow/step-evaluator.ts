@@ -161,7 +161,10 @@ export class StepEvaluator {
       let depth = 0;
       let depthEnd = before.states.length;
       for (const [nth, state] of before.states.entries()) {
-        if (nth === depthEnd) [depth, depthEnd] = [depth + 1, before.states.length];
+        if (nth === depthEnd) {
+          depth++;
+          depthEnd = before.states.length;
+        }
         isCut ||= depth > hiddenMax;
         if (depth > hiddenMax) break;
         if (++visited > STATES_MAX + steps.length || before.states.length > STATES_MAX) return undecided(TOO_MANY_STATES);

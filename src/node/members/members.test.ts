@@ -18,7 +18,10 @@ const ROOTS = `async (require, modules, global) => {
   const { createHistogram, createSlidingWindowHistogram } = require('perf_hooks');
   const directory = require('os').tmpdir();
   const handle = await fs.promises.open('/dev/null');
-  const [timeout, immediate, watcher, dir] = [setTimeout(Object), setImmediate(Object), fs.watch(directory), fs.opendirSync(directory)];
+  const timeout = setTimeout(Object);
+  const immediate = setImmediate(Object);
+  const watcher = fs.watch(directory);
+  const dir = fs.opendirSync(directory);
   const returned = {
     FileHandle: handle,
     BigIntStats: fs.statSync(directory, { bigint: true }),

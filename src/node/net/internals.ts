@@ -7,7 +7,7 @@ import { SYSTEM_ERRORS } from '../linux/system-errors.js';
 export const OTHER_NODE_REMEDY = 'use Node 26, or update kelpie-dst';
 
 export function changedInNode(part: string): never {
-  throw new UsageError(`Node ${process.version} has changed ${part}, which the simulated network needs; ${OTHER_NODE_REMEDY}`);
+  throw new UsageError(`Node ${process.version} has changed ${part}, which simulations rely on; ${OTHER_NODE_REMEDY}`);
 }
 
 /** A native module of Node. */

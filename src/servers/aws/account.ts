@@ -4,11 +4,8 @@ import type { HostHandle } from '../../core/hosts.js';
 import { deliverWholeGroups } from './fifo.js';
 import { fauxqs, type Published, type Stores } from './fauxqs.js';
 import { listInOrder } from './listing.js';
-import { nameIn, type Resources } from './options.js';
+import { ACCOUNT_ID, nameIn, type Resources } from './options.js';
 import type { ResourceKind } from './request.js';
-
-/** That of fauxqs. */
-const ACCOUNT_ID = '000000000000';
 
 export class Account {
   readonly host: string;

@@ -26,7 +26,8 @@ function failedOf(
   unchanged: AwsError,
 ): AwsError | undefined {
   if (object === undefined) return undefined;
-  const [match, noneMatch] = [conditionOf('if-match'), conditionOf('if-none-match')];
+  const match = conditionOf('if-match');
+  const noneMatch = conditionOf('if-none-match');
   const modifiedMs = Date.parse(object.lastModified.toUTCString());
   const dateOf = (name: string): number => Date.parse(conditionOf(name) ?? '');
   if (match === undefined ? modifiedMs > dateOf('if-unmodified-since') : !matches(match, object)) return FAILED;

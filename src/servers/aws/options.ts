@@ -40,6 +40,10 @@ export interface Resources {
 type List = Exclude<keyof AwsOptions, 'region'>;
 type Entry = Readonly<Record<string, unknown>>;
 
+/** That of fauxqs. */
+export const ACCOUNT_ID = '000000000000';
+export const DEFAULT_REGION = 'us-east-1';
+
 const OPTIONS: OptionNames<AwsOptions> = { buckets: true, queues: true, topics: true, subscriptions: true, region: true };
 const REGION = /^[a-z]+(?:-[a-z\d]+)*$/;
 const BUCKET_NAME = /^(?!.*(?:\.\.|\.-|-\.))(?![\d.]+$)[a-z\d][a-z\d.-]{1,61}[a-z\d]$/;
@@ -111,7 +115,7 @@ function checkRedrive({ name, attributes: { RedrivePolicy: policy } }: Named, qu
 /** Throws UsageError. */
 export function resourcesOf(options: AwsOptions): Resources {
   checkOptions('aws()', options, OPTIONS);
-  const { region = 'us-east-1' } = options;
+  const { region = DEFAULT_REGION } = options;
   if (typeof region !== 'string' || !REGION.test(region)) reject(`region must look like 'eu-west-1', not ${JSON.stringify(region)}`);
   const queues = namedIn(options, 'queues', 'FifoQueue');
   const topics = namedIn(options, 'topics', 'FifoTopic');

@@ -16,9 +16,10 @@ import { aws } from './server.js';
 async function start(sim, options, config = {}) {
   const cloud = sim.host('aws', aws(options));
   await cloud.listening();
-  const [s3, sqs, sns] = [S3, SQS, SNS].map((Client) => new Client({ ...cloud.clientConfig, ...config }));
+  const clientOf = (Client) => new Client({ ...cloud.clientConfig, ...config });
+  const sqs = clientOf(SQS);
   const receive = async (queue, more) => (await sqs.receiveMessage({ QueueUrl: cloud.queueUrl(queue), ...more })).Messages ?? [];
-  return { cloud, s3, sqs, sns, receive };
+  return { cloud, s3: clientOf(S3), sqs, sns: clientOf(SNS), receive };
 }
 
 const using = (options, use) => resultOfOneRun(async (sim) => use(await start(sim, options)));

@@ -1,29 +1,31 @@
 /** The members of Node's histograms that read the clock in native code. */
-import type { Ambient } from '../../core/ambient.js';
+import type { Ambient, Callable } from '../../core/ambient.js';
 import { Attached } from '../../core/attached.js';
 import { readsClock } from './clock-reads.js';
 import { builtin, memberOf, prototypeOf, type Rule, rules } from './gate.js';
 import type { Section } from './swap.js';
 
-type Callable = (...args: unknown[]) => unknown;
-
 interface Histogram {
   record(nanos: number): void;
 }
+
+const REMEDY = 'record a difference of platform.clock.monotonicMicros()';
+
+/** A histogram takes no value below 1. */
+const recordMicros = (histogram: Histogram, micros: number): void => histogram.record(Math.max(1, micros * 1_000));
 
 const lastMicros = new Attached<Histogram, number>();
 
 const recordDelta: Rule = {
   kind: 'served',
   api: 'Histogram.recordDelta',
-  remedy: 'record a difference of platform.clock.monotonicMicros()',
+  remedy: REMEDY,
   serve({ ambient, receiver }) {
     const histogram = receiver as Histogram;
     readsClock(ambient);
     const now = ambient.monotonicMicros();
     const last = lastMicros.get(histogram);
-    // A histogram takes no value below 1.
-    if (last !== undefined) histogram.record(Math.max(1, (now - last) * 1_000));
+    if (last !== undefined) recordMicros(histogram, now - last);
     lastMicros.set(histogram, now);
   },
 };
@@ -32,7 +34,7 @@ function timed(ambient: Ambient, subject: Callable, histogram: Histogram): Calla
   const wrapper = function (this: unknown, ...args: unknown[]): unknown {
     readsClock(ambient);
     const startMicros = ambient.monotonicMicros();
-    const record = (): void => histogram.record(Math.max(1, (ambient.monotonicMicros() - startMicros) * 1_000));
+    const record = (): void => recordMicros(histogram, ambient.monotonicMicros() - startMicros);
     const result: unknown = new.target === undefined ? Reflect.apply(subject, this, args) : Reflect.construct(subject, args);
     if (new.target === undefined && typeof memberOf(result, 'finally') === 'function') return (result as Promise<unknown>).finally(record);
     record();
@@ -45,7 +47,7 @@ function timed(ambient: Ambient, subject: Callable, histogram: Histogram): Calla
 export const timerify: Rule = {
   kind: 'served',
   api: 'performance.timerify',
-  remedy: 'record a difference of platform.clock.monotonicMicros()',
+  remedy: REMEDY,
   passes: ([subject]) => typeof subject !== 'function',
   serve({ ambient, args: [subject, options] }) {
     const histogram = memberOf(options, 'histogram') as Histogram | undefined;

@@ -138,8 +138,8 @@ export function secureConnect(own: SocketHost, args: readonly unknown[], env: En
     if (check.isAsked) handle.holdWrites();
     handle.greeted = (reply) => {
       if (reply instanceof Uint8Array) return established(assumed);
-      // In TLS 1.3, a server judges the client after the client has finished its handshake.
       Object.assign(socket, versionMethods(reply.versions?.[0]));
+      // In TLS 1.3, a server judges the client after the client has finished its handshake.
       if (reply.versions !== undefined) established(reply.protocols[0] ?? false, reply.certificates, check.isAsked);
       if (reply.alert !== undefined) socket.destroy(errorWith(...ALERTS[reply.alert]));
     };

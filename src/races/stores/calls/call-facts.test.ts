@@ -50,5 +50,6 @@ test('the id of a request in JSON-RPC is not compared', () => {
     headers: new Map(),
     body: JSON.stringify({ jsonrpc: '2.0', method: 'pay', id }),
   });
+  expect(callFacts([call(1)]).facts).toHaveLength(1);
   expect(callFacts([call(1)]).facts).toEqual(callFacts([call(2)]).facts);
 });
