@@ -4,6 +4,7 @@
 import { expect, test } from 'vitest';
 import { fullOnly } from '../../../src/fixtures/effort.js';
 import { aws } from '../../../src/servers/aws/server.js';
+import { postgres } from '../../../src/servers/postgres/server.js';
 import { searchHere } from './fixtures/search.js';
 
 const app = './fixtures/messaging.js';
@@ -32,6 +33,13 @@ test.each([
 ])('a service with %s cannot be compared, unless it ignores %s', async (SERVICE, what) => {
   expect(await search('none', { SERVICE }, { aws: fake })).toContain(`races/uncompared/${what}`);
   expect(await search('none', { SERVICE }, { aws: fake }, { ignore: [what] })).not.toContain(`races/uncompared/${what}`);
+});
+
+test('rows that keep coming without any request do not hide one that a request inserts twice', async () => {
+  const schema = 'create table events (id serial primary key, kind text, at timestamptz default now())';
+  const searchWith = (BUG: string) => search('concurrent', { SERVICE: 'a table of events', BUG }, { db: postgres({ schema }) });
+  expect(await searchWith('1')).toEqual([expect.stringMatching(/^error .*@events/)]);
+  expect(await searchWith('')).toEqual([]);
 });
 
 test('the route of a call ignores all its operations', { tags: 'full' }, async () => {

@@ -1,5 +1,6 @@
 /**
- * What the description lists under `ignore` is never compared. The same holds for a source that keeps growing without any request.
+ * What the description lists under `ignore` is never compared. The same holds for a source that keeps growing without any request, unless
+ * `polls.ts` can tell those items from the others.
  *
  * Needed by: a service whose team does not care about `users.last_seen`.
  * Must not hide: a lost update of `users.coins`.

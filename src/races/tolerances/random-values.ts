@@ -5,13 +5,13 @@
  * Needed by: a service that stores a random `etag` as one row of a table of settings.
  * Must not hide: a lost update in the row `size` of the same table and column.
  */
-import { factsIn, isSent, sourcesOf } from '../facts.js';
+import { type Fact, factsIn, isSent, sourcesOf } from '../facts.js';
 import { differingPaths, pathsInSeconds } from '../judge/changes.js';
 import type { Pair } from '../judge/comparing.js';
 import { markersBeside, markersOf, shapesOf } from '../judge/masked.js';
 import { groupedBy, type Leaf, leavesByPath, unique } from '../judge/paths.js';
 import type { Rules } from '../judge/rules.js';
-import type { Survey } from '../observation.js';
+import type { Message, Survey } from '../observation.js';
 import { pollsIn } from './polls.js';
 import type { Tolerance } from './tolerance.js';
 
@@ -45,8 +45,15 @@ function withDifferences(rules: Rules, pair: Pair): Rules {
   return withVolatile(rules, paths, pair);
 }
 
+/** An item that background work changes later may have any content when a trial ends, so it cannot be told from that of a request. */
+function isOnlyInserted(source: string, messages: readonly Message[]): boolean {
+  const writing = messages.filter(({ writes }) => writes.has(source));
+  return writing.length > 0 && writing.every(({ verb }) => verb === 'insert');
+}
+
 /** What changes again and again without any request cannot be compared. */
-export function restlessIn({ states: [first = [], second = [], third = []] }: Pick<Survey, 'states'>): Rules {
+export function restlessIn({ states, messages, ofOtherHosts }: Pick<Survey, 'states' | 'messages' | 'ofOtherHosts'>): Rules {
+  const [first = [], second = [], third = []] = states;
   const later = new Set(differingPaths(second, third));
   const isRestless = (source: string): boolean => {
     const [a = [], b = [], c = []] = [first, second, third].map((state) => factsIn(state, source));
@@ -56,7 +63,12 @@ export function restlessIn({ states: [first = [], second = [], third = []] }: Pi
   };
   const volatile = differingPaths(first, second).filter((path) => later.has(path));
   const restless = sourcesOf(third).filter(isRestless);
-  const polls = pollsIn(third.filter((fact) => restless.includes(fact[0]) && isSent(fact)));
+  const inserted = restless.filter((source) => isOnlyInserted(source, [...messages, ...ofOtherHosts]));
+  const keyOf = ([source, value]: Fact): string => JSON.stringify([source, value]);
+  const earlier = new Set(inserted.flatMap((source) => factsIn(first, source)).map(keyOf));
+  const isPoll = (fact: Fact): boolean =>
+    isSent(fact) ? restless.includes(fact[0]) : inserted.includes(fact[0]) && !earlier.has(keyOf(fact));
+  const polls = pollsIn(third.filter(isPoll));
   const ignored = restless.filter((source) => !polls.some((poll) => poll.source === source));
   return withVolatile({ volatile: [], names: [], ignored, ...(polls.length > 0 && { polls }) }, volatile, [first, third]);
 }

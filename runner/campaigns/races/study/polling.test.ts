@@ -66,5 +66,5 @@ test('a key that slow polling creates and keeps changing is skipped, unlike one 
     ['redis ticks', { value: ticks }, { name: ['ticks'] }] as const,
     ['redis ready', { value: 1 }] as const,
   ];
-  expect(restlessIn({ states: [[], state(1), state(2)] }).ignored).toEqual(['redis ticks']);
+  expect(restlessIn({ states: [[], state(1), state(2)], messages: [], ofOtherHosts: [] }).ignored).toEqual(['redis ticks']);
 });
