@@ -28,9 +28,12 @@ import { requests } from './fixtures/requests.js';
 import { sandboxes } from './fixtures/sandboxes.js';
 import { settings } from './fixtures/settings.js';
 import { singleActivation } from './fixtures/single-activation.js';
+import { stalls } from './fixtures/stalls.js';
+import { storedClaims } from './fixtures/stored-claims.js';
 import { success } from './fixtures/success.js';
 import { underFaults } from './fixtures/under-faults.js';
 import { checkpoint, wal } from './fixtures/wal.js';
+import { gracefulWithoutTickets } from './groups/graceful-deactivation.js';
 import { invariants as catalogue } from './index.js';
 import { ALARM_ROWS } from './alarms/alarms-match-troubles.js';
 import { PROMISES, SETTING_ROWS } from './settings/settings-are-kept.js';
@@ -42,7 +45,7 @@ import { idsOf, type Invariant, invariantsWith, type ViolationDetails } from '..
 import { InvariantChecker } from '../src/sim/trace/invariant-checker.js';
 
 /** The rows of a table that have an id are tested like an invariant with that id. */
-const invariants = catalogue.flatMap((whole) =>
+const invariants = [...catalogue, { ...gracefulWithoutTickets, id: 'graceful-deactivation-without-tickets' }].flatMap((whole) =>
   idsOf(whole).map((id) => ({
     ...invariantsWith([whole], (one) => one === id)[0],
     id,
@@ -77,6 +80,8 @@ const EXAMPLES: Examples = {
   ...sandboxes,
   ...settings,
   ...singleActivation,
+  ...stalls,
+  ...storedClaims,
   ...success,
   ...underFaults,
   ...wal,

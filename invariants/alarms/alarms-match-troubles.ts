@@ -7,8 +7,9 @@ import { MEMBERSHIP_ALARMS } from './membership-alarms.js';
 import { REACTION_ROWS } from './reactions.js';
 import { stopsReturnAll } from './returns.js';
 import { RUNTIME_ALARMS } from './runtime-alarms.js';
+import { STALL_ROWS } from './stalls.js';
 
-export const ALARM_ROWS: readonly Row[] = [...MEMBERSHIP_ALARMS, ...RUNTIME_ALARMS, ...REACTION_ROWS, stopsReturnAll];
+export const ALARM_ROWS: readonly Row[] = [...MEMBERSHIP_ALARMS, ...RUNTIME_ALARMS, ...REACTION_ROWS, ...STALL_ROWS, stopsReturnAll];
 
 export const alarmsMatchTroubles: Invariant<EventBody> = table({
   id: 'alarms-match-troubles',

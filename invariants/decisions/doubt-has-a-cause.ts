@@ -2,6 +2,7 @@
 import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { localKey } from '../bookkeeping/event-keys.js';
+import { ByTicket } from '../bookkeeping/tickets.js';
 import { type AnyBody, anyBodyOf } from '../programs/program-events.js';
 
 /** An invocation ends with these only if its code throws them, or returns what is no JSON. */
@@ -25,7 +26,7 @@ class DoubtHasACauseChecker implements Checker {
   readonly #shared = new Set<string>();
   /** By incarnation and actor. */
   readonly #running = new Map<string, Call | undefined>();
-  readonly #invoking = new Set<string>();
+  readonly #byTicket = new ByTicket<Call | undefined>();
   /** By incarnation and actor, for those that activate: what the hook has done. Its error goes to the calls that wait. */
   readonly #hooks = new Map<string, Progress>();
 
@@ -37,10 +38,10 @@ class DoubtHasACauseChecker implements Checker {
       this.#calls.set(body.request, { invoked: event.index, hasCalled: false, mustDoubt: false, mayDoubt: false });
     }
     const call = this.#callOf(event, body);
-    if (body.type === 'invoke.start') this.#running.set(localKey(event, body.actor), call);
-    if (body.type === 'invoke.start') this.#invoking.add(localKey(event, body.actor));
-    // The commit of an earlier activation may still be under way.
-    if (body.type === 'invoke.end' || body.type === 'activate.load') this.#invoking.delete(localKey(event, body.actor));
+    if (body.type === 'invoke.start') {
+      this.#running.set(localKey(event, body.actor), call);
+      this.#byTicket.set(event, call);
+    }
     const hasHookFailed = this.#followHook(event, body);
     if (call === undefined) return undefined;
     call.mayDoubt ||= hasHookFailed;
@@ -70,14 +71,13 @@ class DoubtHasACauseChecker implements Checker {
   }
 
   #callOf(event: TraceEvent, body: AnyBody): Call | undefined {
-    // After the end of an invocation, only a hook can start a call.
-    if (body.type === 'call.start' && !this.#invoking.has(localKey(event, body.actor))) return undefined;
-    if (isOfCode(body)) return this.#running.get(localKey(event, body.actor));
+    if (body.type === 'program.end') return this.#running.get(localKey(event, body.actor));
+    if (isOfCode(body)) return this.#byTicket.get(event);
     return 'request' in body && typeof body.request === 'string' ? this.#calls.get(body.request) : undefined;
   }
 }
 
-const OF_CODE = ['call.start', 'call.end', 'program.work', 'program.end'] as const;
+const OF_CODE = ['call.start', 'call.end', 'record.start', 'program.end'] as const;
 
 const isOfCode = (body: AnyBody): body is Extract<AnyBody, { readonly type: (typeof OF_CODE)[number] }> =>
   OF_CODE.some((type) => type === body.type);
@@ -92,6 +92,8 @@ function note(call: Progress, body: AnyBody): undefined {
       break;
     case 'invoke.start':
       call.mustDoubt ||= call.hasCalled && body.tries > 1;
+      // Without a ticket, its calls are unknown.
+      call.mayDoubt ||= body.ticket === undefined;
       break;
     case 'invoke.end':
       call.mustDoubt ||= call.hasCalled && (body.outcome === 'ended' || body.codeRuns === true);
@@ -103,7 +105,7 @@ function note(call: Progress, body: AnyBody): undefined {
       // Code that returns has not rejected the call, so a failure after that is like one of its commit.
       call.mayDoubt ||= call.hasCalled && !body.threw;
       break;
-    case 'program.work':
+    case 'record.start':
       // The function of a record may have had an effect, however it ends.
       call.mayDoubt = true;
       break;
@@ -144,7 +146,7 @@ export const doubtHasACause: Invariant<AnyBody> = {
     'call.start',
     'call.end',
     'program.send',
-    'program.work',
+    'record.start',
     'program.end',
   ],
   start: () => new DoubtHasACauseChecker(),

@@ -4,12 +4,13 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { limits, REAL_CAPACITIES } from '../../src/kelpie/tuning.js';
 import { localKey } from '../bookkeeping/event-keys.js';
+import { ByTicket } from '../bookkeeping/tickets.js';
 import { NodeSettings } from '../bookkeeping/node-settings.js';
 
 interface Run {
   readonly start: TraceEvent;
   readonly tries: number;
-  /** It may pass on any error of the actor that it has called. */
+  /** It may pass on any error of the actor that it has called. Without a ticket, that is assumed. */
   hasFailedCall: boolean;
   isDropped: boolean;
   /** It is rolled back if it would have an effect. */
@@ -21,7 +22,9 @@ class ErrorsTellTheTruthChecker implements Checker {
   readonly #nodes = new NodeSettings();
   /** By incarnation, actor and token. */
   readonly #runs = new Map<string, Run>();
-  readonly #newestRuns = new Map<string, Run>();
+  readonly #byTicket = new ByTicket<Run>();
+  /** By incarnation, actor and request. */
+  readonly #byRequest = new Map<string, Run>();
   readonly #stopping = new Set<string>();
   /** Codes with the request or the actor for which some node had a cause. Other nodes pass them on. */
   readonly #explained = new Set<string>();
@@ -40,13 +43,20 @@ class ErrorsTellTheTruthChecker implements Checker {
       case 'activate.fail':
         return void this.#explained.add(`${body.code} ${body.actor}`);
       case 'invoke.start': {
-        const run = { start: event, tries: body.tries, hasFailedCall: false, isDropped: false, onlyReads: body.onlyReads === true };
-        this.#newestRuns.set(localKey(event, body.actor), run);
+        const run = {
+          start: event,
+          tries: body.tries,
+          hasFailedCall: body.ticket === undefined,
+          isDropped: false,
+          onlyReads: body.onlyReads === true,
+        };
+        this.#byTicket.set(event, run);
+        this.#byRequest.set(localKey(event, body.actor, body.request), run);
         return void this.#runs.set(localKey(event, body.actor, body.token), run);
       }
       case 'request.duplicate':
       case 'call.end': {
-        const run = this.#newestRuns.get(localKey(event, body.actor));
+        const run = body.type === 'call.end' ? this.#byTicket.get(event) : this.#byRequest.get(localKey(event, body.actor, body.request));
         if (run !== undefined) run.hasFailedCall ||= body.type === 'call.end' ? body.outcome !== 'ok' : body.how === 'late';
         return undefined;
       }

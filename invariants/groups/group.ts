@@ -5,6 +5,7 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { invariants } from '../index.js';
 import { DEFAULTS, type EventOf, type EventType, INTEGERS, REQUIRED } from './event-fields.js';
+import { gracefulWithoutTickets } from './graceful-deactivation.js';
 import { JoinedChecker } from '../bookkeeping/joined-checker.js';
 
 /** The invariants of one spec. Pass it as `invariants` to `simulation()` or `defineScenario()`. */
@@ -28,10 +29,12 @@ export interface GroupDescription<Type extends EventType> {
   readonly others: readonly Type[];
 }
 
+const OFFERED = invariants.map((one) => (one.id === gracefulWithoutTickets.id ? gracefulWithoutTickets : one));
+
 export function groupOf<const Type extends EventType>(description: GroupDescription<Type>): InvariantGroup<Type> {
   const { name, module, main, others } = description;
   const eventTypes = [...main, ...others];
-  const members = invariants.filter(({ spec }) => spec?.startsWith(`${module}!`) === true).map((one) => memberOf(one, eventTypes));
+  const members = OFFERED.filter(({ spec }) => spec?.startsWith(`${module}!`) === true).map((one) => memberOf(one, eventTypes));
   return Object.assign([...members, eventsArrive(description)], {
     eventTypes,
     emit({ tracer }: { readonly tracer: Tracer }, event: ProgramEvent): void {

@@ -103,7 +103,10 @@ export const AGENT_PROMISES = {
         what: 'leaves a step to its driver',
         across: 'cluster',
         from: { 'message.step': stepKeyOf },
-        to: { 'drive.takeover': ({ actor, mark }) => `${idOf(actor)}/${mark.split('/', 3).join('/')}` },
+        to: {
+          'drive.takeover': ({ actor, mark }) => `${idOf(actor)}/${mark.split('/', 3).join('/')}`,
+          'message.step': (step) => step.takenFrom && stepKeyOf(step),
+        },
       }),
     ],
   },

@@ -86,6 +86,18 @@ const REACTIONS = { checkedBy: 'alarms-match-troubles' };
 const MARGINS = { checkedBy: 'assertions-hold' };
 const missedAtSuspicion = (): On<number> => ({ 'heartbeat.suspect': ({ missed }) => missed });
 
+/** The report of another member counts for as many rounds as that member has waited. */
+const missedAtFailure = count(COUNTS, 'missed heartbeats when it fails a member that no other has just reported', ({ settings }) => {
+  const reportRounds = new Map<string, number>();
+  return {
+    'heartbeat.report': ({ member, nodeLife, round }, event) => void reportRounds.set(localKey(event, member, nodeLife), round),
+    'heartbeat.give-up'({ member, nodeLife, missed, round }, event) {
+      const age = round - (reportRounds.get(localKey(event, member, nodeLife)) ?? Number.NEGATIVE_INFINITY);
+      return age <= settings.of(event, 'heartbeatsMissedFailed') ? undefined : missed;
+    },
+  };
+});
+
 export const LEASE_PROMISES = {
   leaseMicros: { atMost: [answersUnderLease], atLeast: { checkedBy: 'lease-exclusivity' } },
   leaseRenewMicros: {
@@ -99,7 +111,7 @@ export const LEASE_PROMISES = {
     atMost: [count(undefined, 'missed heartbeats when it suspects a member', missedAtSuspicion)],
     atLeast: [count(COUNTS, 'missed heartbeats when it suspects a member', missedAtSuspicion)],
   },
-  heartbeatsMissedFailed: { atMost: REACTIONS, atLeast: { checkedBy: WAITS } },
+  heartbeatsMissedFailed: { atMost: REACTIONS, atLeast: [missedAtFailure] },
   joinTries: {
     atMost: { unchecked: 'A node goes on trying as long as it cannot tell that the members are alive.' },
     atLeast: [count(COUNTS, 'failed attempts when it gives up joining', () => ({ 'member.join-fail': ({ tries }) => tries }))],

@@ -4,6 +4,7 @@
 import type { Micros, NodeId, ProgramEvent } from './ports.js';
 import type { Caveat, Violation } from './run.js';
 import type { TraceEvent, WorldEvent } from './trace.js';
+import type { Witness } from './witness.js';
 
 /** What a checker reports. The run adds which invariant it was. */
 export interface ViolationDetails
@@ -55,6 +56,8 @@ export interface Invariant<Body extends ProgramEvent = ProgramEvent | WorldEvent
   readonly eventTypes?: readonly Body['type'][];
   /** Correct runs may have no event of `eventTypes`. Without this, a storm or test is undecided if none occurs in 20 runs or more. */
   readonly allowsNoEvents?: boolean;
+  /** Adds what the simulated database has really stored to the `details` of its commits, in every run. */
+  readonly witness?: Witness;
   /** For an invariant that is a table of rules. */
   readonly rows?: InvariantRows;
   /**

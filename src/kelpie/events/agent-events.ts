@@ -116,6 +116,8 @@ export type AgentEvent =
       readonly how: 'new' | 'resumed';
       readonly driver: NodeId;
       readonly driverLife: number;
+      /** Another node had the step, and has not given it back. */
+      readonly takenFrom?: NodeId;
     }
   /** A stopping driver gave its step back. `begun`: it may have carried it out. */
   | {

@@ -139,6 +139,16 @@ export type MembershipEvent =
       readonly version: number;
     }
   | { readonly type: 'heartbeat.suspect'; readonly member: NodeId; readonly nodeLife: number; readonly missed: number }
+  /** The heartbeat of `from` says that the member is gone. `round` counts the heartbeats that this process has sent. */
+  | { readonly type: 'heartbeat.report'; readonly from: NodeId; readonly member: NodeId; readonly nodeLife: number; readonly round: number }
+  /** The primary is about to declare the member failed, which has missed so many of its own heartbeats. */
+  | {
+      readonly type: 'heartbeat.give-up';
+      readonly member: NodeId;
+      readonly nodeLife: number;
+      readonly missed: number;
+      readonly round: number;
+    }
   /** A suspected member answers again. */
   | { readonly type: 'heartbeat.trust'; readonly member: NodeId; readonly nodeLife: number }
   /** A heartbeat from an incarnation that was failed or has left. It has no effect. */
@@ -260,6 +270,8 @@ export const MEMBERSHIP_SENTENCES: Sentences<MembershipEvent> = {
     `as primary reads the list of members: ${members.map(({ node, state }) => `${node} ${state}`).join(', ')}`,
   'primary.stepdown': ({ why }) => `is no longer primary: ${why}`,
   'heartbeat.suspect': ({ member, missed }) => `suspects ${member} after ${missed} missed heartbeats`,
+  'heartbeat.report': ({ from, member }) => `hears from ${from} that ${member} is gone`,
+  'heartbeat.give-up': ({ member, missed }) => `gives up on ${member} after ${missed} missed heartbeats`,
   'heartbeat.trust': ({ member }) => `trusts ${member} again`,
   'heartbeat.late': ({ member }) => `gets a late heartbeat of ${member}, which was removed`,
   'failover.plan': ({ member }) => `declares ${member} failed; its actors will be released`,

@@ -22,6 +22,9 @@ const IMPORTANCE: Readonly<Record<string, number>> = {
   'client.answer': 47,
   'request.accept': 22,
   'request.refuse': 48,
+  'mailbox.enter': 4,
+  'mailbox.turn': 4,
+  'mailbox.leave': 4,
   'request.duplicate': 40,
   'request.answer': 20,
   'invoke.start': 44,
@@ -79,6 +82,7 @@ const IMPORTANCE: Readonly<Record<string, number>> = {
   'audit.actor': 20,
   'audit.end': 4,
   'heartbeat.trust': 14,
+  'heartbeat.report': 14,
   'primary.view': 10,
 } satisfies Partial<Record<EventBody['type'], number>>;
 const IMPORTANCE_OF_STEPS = 42;
@@ -98,7 +102,7 @@ const TRAITS: readonly (readonly [types: RegExp, trait: EventTrait])[] = [
   [/^(?:forward\.fail|request\.(?:duplicate|refuse)|commit\.(?:unknown|conflict|fenced)|rollback)$/, 'retries'],
   [/^(?:node|member|failover|primary|trouble)\./, 'about-host'],
   [/^(?:audit\.|node\.sizes$)/, 'reads-back'],
-  [/^(?:kv\.read|kv\.list|request\.duplicate|client\.attempt|lease\.renew)$/, 'routine'],
+  [/^(?:kv\.read|kv\.list|request\.duplicate|client\.attempt|lease\.renew|mailbox\.\w+)$/, 'routine'],
   [/^lease\./, 'depends-on-clocks'],
 ];
 

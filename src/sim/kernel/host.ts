@@ -19,8 +19,10 @@ export interface Incarnation {
   readonly label?: string;
 }
 
-/** Called only if the event is recorded. What it returns is not part of the hash. */
-export type EventDetails = () => Readonly<Record<string, TraceValue>>;
+type Details = Readonly<Record<string, TraceValue>>;
+
+/** Not part of the hash. A function is called only if the event is recorded. */
+export type EventDetails = Details | (() => Details);
 
 export interface Scheduled {
   cancel(): void;
