@@ -29,7 +29,8 @@ export interface GroupDescription<Type extends EventType> {
   readonly others: readonly Type[];
 }
 
-const OFFERED = invariants.map((one) => (one.id === gracefulWithoutTickets.id ? gracefulWithoutTickets : one));
+/** Other programs emit no tickets. */
+export const OFFERED = invariants.map((one) => (one.id === gracefulWithoutTickets.id ? gracefulWithoutTickets : one));
 
 export function groupOf<const Type extends EventType>(description: GroupDescription<Type>): InvariantGroup<Type> {
   const { name, module, main, others } = description;

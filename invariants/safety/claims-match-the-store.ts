@@ -22,12 +22,15 @@ class ClaimsChecker implements Checker {
   comparisons = 0;
   /** By actor, in the order of their versions. */
   readonly #placements = new Map<string, Stored[]>();
+  /** By host: the names of other hosts that it has run under. */
+  readonly #names = new Map<NodeId, Set<NodeId | null>>();
   readonly #heads = new Map<string, string>();
   readonly #damaged = new Set<string>();
 
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = bodyOf(event);
     if (body.type === 'database') return this.#ofStore(event);
+    if (body.type === 'probe.replaces') this.#names.getOrInsertComputed(event.node, () => new Set()).add(body.name);
     if (!('actor' in body) || typeof body.actor !== 'string' || this.#damaged.has(body.actor)) return undefined;
     const history = this.#placements.get(body.actor) ?? [];
     switch (body.type) {
@@ -38,7 +41,7 @@ class ClaimsChecker implements Checker {
       case 'claim.commit':
       case 'activate.load': {
         const stored = history.findLast(({ token, owner }) => token < body.token || (token === body.token && owner !== null));
-        const isGranted = stored?.token === body.token && stored.owner === event.node;
+        const isGranted = stored?.token === body.token && this.#isOwner(event.node, stored);
         return this.#compare(event, stored, isGranted, `holds ${body.actor} with token ${body.token}`);
       }
       case 'claim.release': {
@@ -71,8 +74,12 @@ class ClaimsChecker implements Checker {
     const isUnchanged = this.#heads.get(actor) === `${head.token} ${head.version}`;
     this.#heads.set(actor, `${head.token} ${head.version}`);
     if (isUnchanged) return undefined;
-    const isOwner = before?.owner === writer && before.token === head.token;
+    const isOwner = before?.token === head.token && this.#isOwner(writer, before);
     return this.#compare(event, before, isOwner, `stores a commit of ${actor} with token ${head.token}`, writer);
+  }
+
+  #isOwner(host: NodeId, { owner }: Stored): boolean {
+    return owner === host || this.#names.get(host)?.has(owner) === true;
   }
 
   #compare(event: TraceEvent, stored: Stored | undefined, holds: boolean, does: string, node = event.node): ViolationDetails | undefined {
@@ -88,7 +95,7 @@ export const claimsMatchTheStore: Invariant<EventBody> = {
   id: 'claims-match-the-store',
   statement: 'A node finds, holds and releases the claims that the database has really stored, and commits only under the stored one.',
   kind: 'always',
-  eventTypes: ['database', 'claim.read', 'claim.commit', 'activate.load', 'claim.release'],
+  eventTypes: ['database', 'probe.replaces', 'claim.read', 'claim.commit', 'activate.load', 'claim.release'],
   witness: storeWitness,
   start: () => new ClaimsChecker(),
 };

@@ -1,5 +1,6 @@
 /** The invariant groups in the simulations of a user. */
 import { describe, expect, test } from 'vitest';
+import { OFFERED } from '../../invariants/groups/group.js';
 import { invariants } from '../../invariants/index.js';
 import { WORLD_SENTENCES } from '../../src/core/trace.js';
 import { prepareHere } from '../testing/run-here.js';
@@ -19,7 +20,7 @@ const violatedIn = ({ violations }: Run): readonly string[] => violations.map(({
 
 describe.each(Object.entries(groups))('%s', (_, group) => {
   test('lists exactly the events that its invariants read', () => {
-    const read = invariants.filter(({ id }) => group.some((member) => member.id === id)).flatMap(({ eventTypes = [] }) => eventTypes);
+    const read = OFFERED.filter(({ id }) => group.some((member) => member.id === id)).flatMap(({ eventTypes = [] }) => eventTypes);
     expect(new Set<string>(group.eventTypes)).toEqual(new Set(read.filter((type) => !(type in WORLD_SENTENCES))));
   });
 

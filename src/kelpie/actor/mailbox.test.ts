@@ -2,11 +2,11 @@ import { expect, test } from 'vitest';
 import { Mailbox } from './mailbox.js';
 
 test('a call that has turned out to write goes back before those that arrived later', () => {
-  let micros = 0;
+  let tickets = 0;
   const runtime = {
-    platform: { clock: { monotonicMicros: () => ++micros } },
+    platform: { clock: { monotonicMicros: () => 0 } },
     deadlines: { at: () => undefined },
-    emitter: { assert: (holds) => expect(holds).toBe(true) },
+    emitter: { assert: (holds) => expect(holds).toBe(true), emit: () => undefined, nextTicket: () => ++tickets },
   };
   const mailbox = new Mailbox(runtime, 'lab:a', {});
   for (const request of ['first', 'second', 'third']) void mailbox.add({ request, deadlineMicros: 1_000 });
