@@ -22,7 +22,7 @@ class ClaimsChecker implements Checker {
   comparisons = 0;
   /** By actor, in the order of their versions. */
   readonly #placements = new Map<string, Stored[]>();
-  /** By host: the names of other hosts that it has run under. */
+  /** By host: the names under which it has registered. */
   readonly #names = new Map<NodeId, Set<NodeId | null>>();
   readonly #heads = new Map<string, string>();
   readonly #damaged = new Set<string>();
@@ -30,7 +30,7 @@ class ClaimsChecker implements Checker {
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = bodyOf(event);
     if (body.type === 'database') return this.#ofStore(event);
-    if (body.type === 'probe.replaces') this.#names.getOrInsertComputed(event.node, () => new Set()).add(body.name);
+    if (body.type === 'node.register') this.#names.getOrInsertComputed(event.node, () => new Set()).add(body.name ?? event.node);
     if (!('actor' in body) || typeof body.actor !== 'string' || this.#damaged.has(body.actor)) return undefined;
     const history = this.#placements.get(body.actor) ?? [];
     switch (body.type) {
@@ -95,7 +95,7 @@ export const claimsMatchTheStore: Invariant<EventBody> = {
   id: 'claims-match-the-store',
   statement: 'A node finds, holds and releases the claims that the database has really stored, and commits only under the stored one.',
   kind: 'always',
-  eventTypes: ['database', 'probe.replaces', 'claim.read', 'claim.commit', 'activate.load', 'claim.release'],
+  eventTypes: ['database', 'node.register', 'claim.read', 'claim.commit', 'activate.load', 'claim.release'],
   witness: storeWitness,
   start: () => new ClaimsChecker(),
 };

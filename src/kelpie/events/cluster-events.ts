@@ -36,6 +36,8 @@ export type NodeEvent =
     }
   | {
       readonly type: 'node.register';
+      /** Under which the store knows it. Its host may have another one. */
+      readonly name?: NodeId;
       readonly nodeLife: number;
       readonly capacity: number;
       readonly version: number;
