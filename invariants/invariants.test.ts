@@ -1,5 +1,8 @@
 /** Every invariant accepts its good examples, explains its bad ones, and keeps no state between runs. */
 import { describe, expect, it } from 'vitest';
+import { faults } from '../faults/index.js';
+import { find } from '../runner/cases/catalogue.js';
+import { impactOf } from '../src/core/fault-impact.js';
 import type { TraceEvent } from '../src/core/trace.js';
 import { actorLifecycle } from './fixtures/actor-lifecycle.js';
 import { actorState } from './fixtures/actor-state.js';
@@ -108,6 +111,10 @@ const SHOWN_BY_ONE_EVENT: ReadonlySet<string> = new Set([
   'untouched-journals-are-usable',
 ]);
 
+/** With the impact that the simulator adds when a fault begins. */
+const detailsOf = ({ type, action, fault, details }) =>
+  type === 'fault' && action === 'begins' ? impactOf(find('fault', faults, fault)) : details;
+
 /** Ten microseconds pass after each event. A number adds as many more. */
 function traceOf(lines: readonly Line[]): TraceEvent[] {
   const trace: TraceEvent[] = [];
@@ -119,7 +126,7 @@ function traceOf(lines: readonly Line[]): TraceEvent[] {
     }
     const [node, incarnation, body] = !Array.isArray(line) ? ['n1', 1, line] : line.length === 2 ? [line[0], 1, line[1]] : line;
     const index = trace.length;
-    trace.push({ index, at, node, incarnation, life: incarnation, cause: index - 1, body, details: body.details });
+    trace.push({ index, at, node, incarnation, life: incarnation, cause: index - 1, body, details: detailsOf(body) });
     at += 10;
   }
   return trace;

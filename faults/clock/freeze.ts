@@ -8,6 +8,7 @@ export const freeze = striking({
   summary: 'Wall clocks of some servers stand still',
   needs: ['clock'],
   effects: ['clock'],
+  disturbs: ['wall-clock'],
   core: false,
   allowed: (budget) => clockSkewMax(budget) > 0,
   // A frozen clock is wrong by as long as it stood still, so the allowed skew limits the episode.

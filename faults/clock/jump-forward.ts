@@ -8,6 +8,7 @@ export const jumpForward = striking({
   summary: 'Wall clocks of some servers jump forward',
   needs: ['clock'],
   effects: ['clock'],
+  disturbs: ['wall-clock'],
   core: false,
   allowed: (budget) => clockSkewMax(budget) > 0,
   ...parameters({ nodes: servers(), micros: amountWithin(CLOCK_MICROS_MAX, clockSkewMax) }),

@@ -10,6 +10,7 @@ export const leapSecond = striking({
   summary: 'Some servers see a leap second, inserted or skipped',
   needs: ['clock'],
   effects: ['clock'],
+  disturbs: ['wall-clock'],
   core: false,
   allowed: (budget) => clockSkewMax(budget) >= SECOND_MICROS,
   ...parameters({ nodes: servers(), inserted: oneOf(true, false) }),

@@ -8,6 +8,7 @@ export const skew = striking({
   summary: 'Wall clocks of some servers are wrong, each by its own amount',
   needs: ['clock'],
   effects: ['clock'],
+  disturbs: ['wall-clock'],
   core: false,
   allowed: (budget) => clockSkewMax(budget) > 0,
   ...parameters({ nodes: servers(), micros: amountWithin(CLOCK_MICROS_MAX, clockSkewMax) }, LONG_EPISODE),

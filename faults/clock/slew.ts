@@ -11,6 +11,7 @@ export const slew = striking({
   summary: 'Wall clocks of some servers are adjusted in many small steps',
   needs: ['clock'],
   effects: ['clock'],
+  disturbs: ['wall-clock'],
   core: false,
   allowed: (budget) => clockSkewMax(budget) > 0,
   ...parameters({ nodes: servers(), micros: signedAmountWithin(CLOCK_MICROS_MAX, clockSkewMax) }, LONG_EPISODE),

@@ -8,6 +8,7 @@ export const strobe = striking({
   summary: 'Wall clocks of some servers jump forward and back many times',
   needs: ['clock'],
   effects: ['clock'],
+  disturbs: ['wall-clock'],
   core: false,
   allowed: (budget) => clockSkewMax(budget) > 0,
   ...parameters({ nodes: servers(), micros: amountWithin(CLOCK_MICROS_MAX, clockSkewMax), periodMicros: setting(5_000, 1_000_000) }),

@@ -9,6 +9,7 @@ export const timerEarly = judging('timer', {
   summary: 'Timers of some servers fire up to a millisecond early',
   needs: ['clock'],
   effects: ['clock'],
+  disturbs: ['timers'],
   core: false,
   ...parameters({ nodes: servers(), rate: rate(300, 1000), micros: amount(1, GRAIN_MICROS) }),
   judge(event, params, random) {

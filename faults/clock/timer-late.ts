@@ -7,6 +7,8 @@ export const timerLate = judging('timer', {
   summary: 'Timers of some servers fire late',
   needs: ['clock'],
   effects: ['delay'],
+  disturbs: ['timers'],
+  lateTimersMicros: 5_000_000,
   core: false,
   ...parameters({ nodes: servers(), rate: rate(300, 1000), micros: amount(500, 5_000_000) }),
   judge(event, params, random) {

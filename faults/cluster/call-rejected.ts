@@ -12,6 +12,7 @@ export const callRejected = striking({
   summary: 'Nodes have room for one actor and refuse to host others',
   needs: ['process', 'cluster'],
   effects: [...SHUTDOWN, 'other-settings'],
+  disturbs: ['processes', 'network'],
   core: false,
   allowed: (budget) => budget.downMax > 0,
   ...parameters({ nodes: servers(downMax) }, LONG_EPISODE),

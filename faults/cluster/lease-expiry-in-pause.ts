@@ -15,6 +15,7 @@ export const leaseExpiryInPause = striking({
   summary: 'A lease holder or the primary is paused until another node has taken over',
   needs: ['process', 'cluster'],
   effects: ['pause'],
+  disturbs: ['processes', 'network'],
   core: false,
   allowed: (budget) => budget.downMax > 0,
   ...parameters(

@@ -9,6 +9,7 @@ export const membershipChurn = striking({
   summary: 'Servers leave and join again, one after the other',
   needs: ['process', 'cluster'],
   effects: SHUTDOWN,
+  disturbs: ['processes', 'network'],
   core: false,
   allowed: (budget) => budget.downMax > 0,
   ...parameters({ nodes: servers(), awayMicros: setting(10_000, 3_000_000), restMicros: setting(10_000, 3_000_000) }, LONG_EPISODE),

@@ -8,6 +8,7 @@ export const killAfterWrite = judging('disk', {
   summary: 'Servers crash right after a disk write took effect',
   needs: ['process', 'disk'],
   effects: CRASH,
+  disturbs: ['processes'],
   core: false,
   allowed: (budget) => budget.downMax > 0,
   ...parameters({ nodes: servers(downMax), rate: rate(100, 1000) }, LONG_EPISODE),

@@ -8,6 +8,7 @@ export const killBeforeWrite = judging('disk', {
   summary: 'Servers crash right before a disk write takes effect',
   needs: ['process', 'disk'],
   effects: CRASH,
+  disturbs: ['processes'],
   core: false,
   allowed: (budget) => budget.downMax > 0,
   ...parameters({ nodes: servers(downMax), rate: rate(100, 1000) }, LONG_EPISODE),

@@ -8,6 +8,7 @@ export const killInTransaction = judging('database', {
   summary: 'Servers crash between a FoundationDB commit and its response',
   needs: ['process', 'database'],
   effects: CRASH,
+  disturbs: ['processes'],
   core: false,
   allowed: (budget) => budget.downMax > 0,
   ...parameters({ nodes: servers(downMax), rate: rate(100, 1000) }),

@@ -8,6 +8,7 @@ export const powerLossNow = striking({
   summary: 'Servers lose power, and their peers are not notified (scripted cases only)',
   needs: ['process'],
   effects: POWER_LOSS,
+  disturbs: ['processes', 'disk'],
   core: false,
   scripted: true,
   allowed: (budget) => budget.downMax > 0,

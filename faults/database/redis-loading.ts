@@ -7,6 +7,7 @@ export const redisLoading = judging('redis', {
   summary: 'Redis with appendOnly is slow to load its data after a restart, and replies LOADING',
   needs: ['redis', 'disk'],
   effects: ['service-error'],
+  disturbs: ['database'],
   core: false,
   ...parameters({ nodes: callers(), micros: amount(100_000, 10_000_000) }, LASTING_EPISODE),
   judge: (event, params) =>

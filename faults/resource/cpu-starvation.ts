@@ -7,6 +7,8 @@ export const cpuStarvation = judging('step', {
   summary: 'Every step of some servers waits for the processor',
   needs: ['process', 'resource'],
   effects: ['delay'],
+  disturbs: ['processes', 'timers'],
+  lateTimersMicros: 1_000_000,
   core: false,
   ...parameters({ nodes: servers(), micros: amount(100, 200_000) }),
   judge(event, params, random) {

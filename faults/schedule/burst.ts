@@ -7,6 +7,7 @@ export const burst = judging('schedule', {
   summary: 'One server runs everything that it can before the others',
   needs: ['schedule'],
   effects: ['delay'],
+  disturbs: [],
   core: false,
   ...parameters({ nodes: servers(single), rate: rate(300, 1000) }),
   judge(event, params, random) {

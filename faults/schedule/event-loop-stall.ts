@@ -7,6 +7,8 @@ export const eventLoopStall = striking({
   summary: 'The event loop of a server is blocked repeatedly',
   needs: ['process', 'simulation'],
   effects: ['pause'],
+  disturbs: ['processes', 'timers'],
+  lateTimersMicros: 1_000_000,
   core: false,
   allowed: (budget) => budget.downMax > 0,
   ...parameters({ nodes: servers(single), stallMicros: setting(20_000, 2_000_000), gapMicros: setting(5_000, 500_000) }, LONG_EPISODE),

@@ -7,6 +7,7 @@ export const reverse = judging('schedule', {
   summary: 'Simultaneous events run in reverse order',
   needs: ['schedule'],
   effects: ['delay'],
+  disturbs: [],
   core: false,
   ...parameters({ rate: rate(300, 1000) }),
   judge: (event, params, random) => (happens(params.rate, random) ? { kind: 'choose', index: event.nodes.length - 1 } : undefined),

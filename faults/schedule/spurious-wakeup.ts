@@ -7,6 +7,7 @@ export const spuriousWakeup = striking({
   summary: 'Servers keep receiving empty messages (not on TCP)',
   needs: ['schedule', 'network'],
   effects: ['bad-data'],
+  disturbs: ['timers'],
   onlyDatagrams: true,
   core: false,
   ...parameters({ nodes: servers(), periodMicros: setting(1_000, 500_000) }),

@@ -7,6 +7,7 @@ export const starve = judging('schedule', {
   summary: 'One server runs only when no other server can',
   needs: ['schedule'],
   effects: ['delay'],
+  disturbs: [],
   core: false,
   ...parameters({ nodes: servers(single), rate: rate(300, 1000) }),
   judge(event, params, random) {

@@ -7,6 +7,8 @@ export const yieldStorm = judging('step', {
   summary: 'Steps of some servers are postponed, so that others run in between',
   needs: ['schedule'],
   effects: ['delay'],
+  disturbs: ['processes', 'timers'],
+  lateTimersMicros: 1_000_000,
   core: false,
   ...parameters({ nodes: servers(), rate: rate(50, 700), micros: amount(1, 20_000) }),
   judge(event, params, random) {

@@ -1,4 +1,5 @@
 /** All that may excuse a late or failed step. `truth.ts` records when each was at work, and a check names those that it allows. */
+import type { Disturbed, FaultImpact } from '../../src/core/fault-impact.js';
 import type { Micros } from '../../src/core/ports.js';
 import { SECOND } from '../../src/core/time.js';
 
@@ -51,42 +52,22 @@ export const DISTURBANCES: readonly Cause[] = [
 /** For how long each cause goes on after its source has ended. */
 export type Aftermaths = ReadonlyMap<Cause, Micros>;
 
-const ALL: readonly Trouble[] = ['network', 'database', 'timers', 'disk', 'service', 'sandbox'];
-
-/** The first match counts. Faults that only end or pause processes are no trouble here, since those have events of their own. */
-const TROUBLES_OF_FAULTS: readonly (readonly [fault: RegExp, troubles: readonly Trouble[]])[] = [
-  [/^clock\/timer-|^schedule\/(?:yield-storm|event-loop-stall|spurious-wakeup)|^resource\/cpu-starvation/, ['timers']],
-  [/^resource\/fd-exhaustion/, ['network', 'disk']],
-  [/^crash\/power-loss/, ['disk']],
-  [/^(?:clock|schedule|crash|resource)\//, []],
-  [/^cluster\/replication-lag|^database\//, ['database']],
-  [/^service\/|^cluster\/(?:agent-busy|agent-not-found|loop-panic)/, ['service']],
-  [/^(?:network|cluster)\//, ['network']],
-  [/^disk\//, ['disk']],
-  [/^sandbox\//, ['sandbox']],
-];
+/** Processes that end or pause are no trouble here, since they have events of their own. */
+const TROUBLES: readonly Trouble[] = ['network', 'database', 'timers', 'disk', 'service', 'sandbox'];
 
 /** A stream retransmits for 6 s after a loss, and what has waited for it takes its time too. */
 const AFTERMATH_MICROS: Micros = 8 * SECOND;
 
-const LATE_TIMERS_MICROS: Readonly<Record<string, Micros>> = {
-  'clock/timer-late': 5 * SECOND,
-  'resource/cpu-starvation': SECOND,
-  'schedule/event-loop-stall': SECOND,
-  'schedule/yield-storm': SECOND,
-};
-const HARMLESS_FAULT =
-  /^(?:clock\/(?:skew|jump-|strobe|freeze|slew|leap-)|schedule\/(?:reverse|starve|burst)|service\/|cluster\/(?:agent-busy|agent-not-found|loop-panic))/;
-const WALL_CLOCK_FAULT = /^clock\/(?:skew|jump-|strobe|freeze|slew|leap-|drift)/;
+/** No message, transaction or timer of the runtime depends on these. */
+const HARMLESS: readonly Disturbed[] = ['service', 'wall-clock'];
 const HARMLESS_POINT = /^(?:kv\/short-page|wal\/)/;
 
-export function causesOfFault(fault: string): Aftermaths {
-  const [, troubles = ALL] = TROUBLES_OF_FAULTS.find(([pattern]) => pattern.test(fault)) ?? [];
+export function causesOfFault({ disturbs, lateTimersMicros }: FaultImpact): Aftermaths {
+  const troubles = TROUBLES.filter((trouble) => disturbs.includes(trouble));
   const causes = new Map<Cause, Micros>(troubles.map((trouble) => [trouble, AFTERMATH_MICROS])).set('fault', 0);
-  if (!HARMLESS_FAULT.test(fault)) causes.set('slowing-fault', 0);
-  if (WALL_CLOCK_FAULT.test(fault)) causes.set('wall-clock', 0);
-  const lateMicros = LATE_TIMERS_MICROS[fault];
-  return lateMicros === undefined ? causes : causes.set('late-timers', lateMicros);
+  if (disturbs.some((part) => !HARMLESS.includes(part))) causes.set('slowing-fault', 0);
+  if (disturbs.includes('wall-clock')) causes.set('wall-clock', 0);
+  return lateTimersMicros === undefined ? causes : causes.set('late-timers', lateTimersMicros);
 }
 
 /** For trouble that a scenario makes itself, which names its causes. Like those of faults, `fault` and `slowing-fault` end with it. */

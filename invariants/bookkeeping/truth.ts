@@ -2,6 +2,7 @@
  * What has happened to a cluster: which processes run, and until when each cause of `causes.ts` was at work. Only
  * `cluster-down`, `unreleased` and lost leases rest on events of the runtime. A fault counts for all hosts, since its events do not name them.
  */
+import { impactIn } from '../../src/core/fault-impact.js';
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf } from '../../src/kelpie/events/kelpie-events.js';
@@ -72,7 +73,7 @@ export class Truth {
     switch (body.type) {
       case 'fault':
         this.faults.set(body.fault, event);
-        if (body.action === 'begins') this.#begin(body.label, causesOfFault(body.fault));
+        if (body.action === 'begins') this.#begin(body.label, causesOfFault(impactIn(event)));
         else if (body.action === 'heals') this.#heal(body.label, event);
         break;
       case 'trouble.begin':

@@ -3,6 +3,7 @@ export { type Fault, FAMILIES, type FaultParams, type Family, type JudgingFault,
 export type { Defaults } from '../../src/core/options.js';
 export type { EffectLimits, HostEffects } from '../../src/core/effect-limits.js';
 export type { FaultEffect } from '../../src/core/fault-effects.js';
+export type { Disturbed } from '../../src/core/fault-impact.js';
 export type {
   EventDescription,
   EventDescriptions,

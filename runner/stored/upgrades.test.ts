@@ -99,3 +99,10 @@ test('no upgrade throws for a damaged file', () => {
   const upgrades = [upgradedCaseFile, upgradedHeader, (batch) => upgradedBatch(batch, true), upgradedReport, upgradedShard, upgradedEvent];
   fc.assert(fc.property(value, (stored) => upgrades.forEach((upgrade) => expect(() => upgrade(stored)).not.toThrow())));
 });
+
+test('the beginning of a built-in fault gets its impact, unless it has one', () => {
+  const begins = (fault) => ({ incarnation: 0, body: { type: 'fault', fault, label: `${fault}#1`, action: 'begins' } });
+  expect(upgradedEvent(begins('clock/skew')).details).toEqual({ effects: ['clock'], disturbs: ['wall-clock'] });
+  for (const event of [begins('my/own'), { ...begins('clock/skew'), details: { disturbs: [] } }])
+    expect(upgradedEvent(event)).toEqual(event);
+});

@@ -1,5 +1,6 @@
 /** Runs one trial in this thread, and notes what its last fault did and at which steps another one could follow. */
 import type { Catalogue } from '../../../src/core/catalogue.js';
+import { impactIn } from '../../../src/core/fault-impact.js';
 import type { NodeId } from '../../../src/core/ports.js';
 import type { Step } from '../../../src/core/steps.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
@@ -43,7 +44,7 @@ export class TrialWatch {
       if (fault !== faults.at(-1)) return;
       this.#isStriking = true;
       // The world decides whether a host may go down. An isolation always begins.
-      this.#fault = fault.id.startsWith('network/') ? 'applied' : 'refused';
+      this.#fault = impactIn(event).disturbs.includes('network') ? 'applied' : 'refused';
     }
     if (!this.#isStriking) return;
     if ((body.type === 'kill' || body.type === 'pause') && node === faults.at(-1)?.before?.host) this.#fault = 'applied';
