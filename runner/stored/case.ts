@@ -3,6 +3,7 @@ import { HASH_VERSION } from '../../src/core/trace.js';
 import { OTHER_SPELLING } from './accepted.js';
 import { type Fields, fieldsOf, ofEach, ofObject, releaseOf, upgrading, without } from './fields.js';
 import { upgradedInvariant, upgradedOperation } from './kelpie.js';
+import { asPreset } from './presets.js';
 import { upgradedPlan } from './races-plan.js';
 
 const OF_RACES = 'races';
@@ -49,10 +50,11 @@ function upgradedExpected(expected: Fields, file: Fields, isOfKelpie: boolean): 
 }
 
 export const upgradedCaseFile = ofObject((file) => {
-  const isOfKelpie = file['module'] === undefined && releaseOf(file['origin']) < 10;
+  const isBuiltIn = file['module'] === undefined;
+  const isOfKelpie = isBuiltIn && releaseOf(file['origin']) < 10;
   return upgrading(file, {
     case: ofObject((stored) => {
-      const run = upgradedCase(stored, isOfKelpie);
+      const run = upgradedCase(isBuiltIn ? asPreset(stored) : stored, isOfKelpie);
       return file['serverAnswers'] === undefined ? run : withAnswerKey(run, stored);
     }),
     expected: ofObject((expected) => upgradedExpected(expected, file, isOfKelpie)),

@@ -4,6 +4,7 @@ import type { StormReport } from '../../reports/storm-report.js';
 import { upgradedCase } from './case.js';
 import { type Fields, fieldsOf, ofEach, ofObject, upgrading, without } from './fields.js';
 import { upgradedInvariant, upgradedInvariants } from './kelpie.js';
+import { asPreset } from './presets.js';
 
 /** `storm.json`. Its origin says which version repeats its hashes. */
 export const upgradedHeader = ofObject((header) => upgrading(header, { plan: ofObject((plan) => without(plan, 'hashVersion')) }));
@@ -20,7 +21,7 @@ function withPlace({ placed, ...result }: Fields): Fields {
 
 const upgradedResult = (result: Fields, isOfKelpie: boolean): Fields =>
   upgrading(withPlace(result), {
-    case: ofObject((run) => upgradedCase(run, isOfKelpie)),
+    case: ofObject((run) => upgradedCase(isOfKelpie ? asPreset(run) : run, isOfKelpie)),
     ...(isOfKelpie && { invariant: upgradedInvariant, exercised: upgradedInvariants }),
   });
 

@@ -6,14 +6,13 @@ import type { KelpieParts } from '../../src/kelpie/parts.js';
 import type { AgentOperation } from '../shared/workloads/agent-client.js';
 import { agentScenario } from '../shared/builders/agent-scenario.js';
 import { activationGoals, agentGoals, agentLifecycleGoals, goalsOf } from '../shared/builders/coverage-goals.js';
-import type { Scenario } from '../../src/core/scenario.js';
+import { type Scenario, serverIds, type Servers } from '../../src/core/scenario.js';
 import { drawBurstMoments, drawOperations, pickHot } from '../shared/workloads/draw-operations.js';
-import { fleetOf, withFleet } from '../shared/operators/fleet.js';
 
 const PERMANENT = ['g1', 'g2'] as const;
 const TEMPORARY = ['v1', 'v2'];
 
-const scenario = agentScenario({
+export const agentCrud: Scenario<KelpieParts> = agentScenario({
   id: 'agent-crud',
   summary: 'Agents are created, updated, listed and deleted again and again under the same names',
   sometimes: {
@@ -37,7 +36,10 @@ const scenario = agentScenario({
     });
     return { nodes: 3, clients: 3, operations };
   },
-  betweenRounds: (platform, stage) => fleetOf(stage).restartAll(platform),
+  async betweenRounds({ random }, { servers, workload }) {
+    const hosts = serverIds(workload).map((node) => (servers as Servers).get(node)); // the simulator starts the nodes of this scenario
+    const choices = random.fork('restart');
+    await Promise.all(hosts.map(async (host) => (choices.chance(1, 2) ? host.stop() : host.crash())));
+    for (const host of hosts) host.restart();
+  },
 });
-
-export const agentCrud: Scenario<KelpieParts> = withFleet(scenario);

@@ -28,7 +28,13 @@ export class Cluster {
   /** They run inside the process that has emitted or sent something. */
   readonly eventWatchers = new Set<(event: KelpieEvent, node: NodeId) => void>();
   readonly messageWatchers = new Set<(to: NodeId, bytes: Uint8Array) => void>();
+  /** How many troubles delay the sweep of a node that restarts. */
+  sweepDelays = 0;
   readonly #servers: Servers;
+  /** The event with which a node is ready to serve. */
+  readonly #readyType: KelpieEvent['type'];
+  /** The nodes with older code. Undefined before an upgrade. */
+  #outdated: ReadonlySet<NodeId> | undefined;
   readonly #hosts = new Map<NodeId, HostHandle<void>>();
   /** A node that has died stays here until the operator notices that. */
   #inService: Set<NodeId>;
@@ -37,6 +43,7 @@ export class Cluster {
   readonly #listed = new Set<NodeId>();
 
   constructor(workload: Workload, servers: Servers) {
+    this.#readyType = workload['membership'] === 'none' ? 'node.register' : 'member.join';
     this.roster = firstRoster(workload);
     this.#servers = servers;
     this.#inService = new Set(this.roster.nodes);
@@ -55,7 +62,7 @@ export class Cluster {
       count: (name, amount) => tracer.count(name, amount),
       emit: (event, error) => {
         tracer.emit(event, error);
-        if (event.type === 'member.join') this.#members.add(node);
+        if (event.type === this.#readyType) this.#members.add(node);
         const own = event as KelpieEvent; // only the runtime gets this tracer
         if (own.type === 'member.state' && (own.to === 'failed' || own.to === 'left')) this.#listed.delete(own.member);
         else if (own.type === 'member.state') this.#listed.add(own.member);
@@ -70,6 +77,15 @@ export class Cluster {
 
   add(node: NodeId): void {
     this.#hosts.set(node, this.#servers.add(node));
+  }
+
+  /** Nodes that are added from now on run newer code. */
+  upgrade(): void {
+    this.#outdated ??= new Set(this.#hosts.keys());
+  }
+
+  isUpgraded(node: NodeId): boolean {
+    return this.#outdated?.has(node) === false;
   }
 
   /** A graceful stop takes the node out of service first. */

@@ -81,6 +81,8 @@ async function verify(platform: Platform, stage: Stage<KelpieParts>): Promise<vo
   const user = userOf(platform, stage, 'verify');
   const all = workIn(stage.workload.operations);
   const isLast = stage.round().isLast;
+  const readBack = (): Promise<unknown> => Promise.all(all.map(([part, operations]) => part.readBack(user, operations)));
+  if (planOf(stage.workload).readsBeforeRestart === true) await readBack();
   // In the other rounds, the restart meets a cluster that has not noticed its losses.
   await clusterOf(stage).forgetRetired(clock, isLast ? recoveryMicros(stage.knobs) : 0);
   if (isLast) {
@@ -88,7 +90,7 @@ async function verify(platform: Platform, stage: Stage<KelpieParts>): Promise<vo
     await auditMemory(clock, stage.hosts, AUDIT_MICROS);
   }
   await restartAll(platform, stage);
-  await Promise.all(all.map(([part, operations]) => part.readBack(user, operations)));
+  await readBack();
   await auditDatabase(platform);
   // After this rest, the tightest bounds apply again until the next fault.
   if (!isLast && random.fork('rest').chance(1, 4)) await clock.sleep(recoveryMicros(stage.knobs));

@@ -1,6 +1,8 @@
 /** The program of a node. Like `kelpie-node`, it has every service and every type of actor, whatever its clients use. */
 import type { Micros, Platform, Transport } from '../../src/core/ports.js';
-import type { Stage } from '../../src/core/scenario.js';
+import { serverIds, type Stage } from '../../src/core/scenario.js';
+import { SECOND } from '../../src/core/time.js';
+import type { ActorType } from '../../src/kelpie/actor/actor.js';
 import { clusterServices } from '../../src/kelpie/cluster-services.js';
 import { StoreCheck } from '../../src/kelpie/membership/store-check.js';
 import type { KelpieParts } from '../../src/kelpie/parts.js';
@@ -25,6 +27,23 @@ import { agentServices } from './workloads/agents.js';
 /** The default of `kelpie-node`. */
 const STOP_MICROS_MAX: Micros = 60_000_000;
 
+const SWEEP_DELAY_MICROS: Micros = 3 * SECOND;
+
+/** What the code of upgraded nodes has changed in notebooks. */
+const NEXT_VERSION: Partial<ActorType> = {
+  version: 1,
+  migrate: (state) => ({ ...(state as object), upgraded: true }),
+  idleMicros: 3 * SECOND,
+};
+
+const withLateSweep = (parts: KelpieParts, cluster: Cluster): KelpieParts => ({
+  ...parts,
+  sweep: (runtime) =>
+    cluster.sweepDelays > 0 && runtime.incarnation > 1
+      ? runtime.platform.clock.sleep(SWEEP_DELAY_MICROS).then(() => parts.sweep(runtime))
+      : parts.sweep(runtime),
+});
+
 function tapped(transport: Transport, { messageWatchers }: Cluster): Transport {
   return overriding(transport, {
     send(to, bytes) {
@@ -35,7 +54,7 @@ function tapped(transport: Transport, { messageWatchers }: Cluster): Transport {
 }
 
 export async function serveComposed(given: Platform, stage: Stage<KelpieParts>): Promise<void> {
-  const { isShipped } = planOf(stage.workload);
+  const { isShipped, membership } = planOf(stage.workload);
   const cluster = clusterOf(stage);
   const platform: Platform = {
     ...given,
@@ -48,20 +67,24 @@ export async function serveComposed(given: Platform, stage: Stage<KelpieParts>):
   const agents = agentProgram(platform, stage);
   const sandboxes = isShipped ? new SandboxNode({}) : sandboxNode({ max: 2, ready: given.node === 'n3' ? 1 : 0 });
   const version = stage.rollout && (stage.isPrevious === true ? 1 : 2);
-  const served = serveWatched(platform, stage, {
+  const ofCluster = clusterServices(membership === 'first-seeds' ? serverIds(stage.workload) : peers).filter(
+    ({ name }) => membership !== 'none' || name !== 'membership',
+  );
+  const ownStage = { ...stage, parts: withLateSweep(stage.parts, cluster) };
+  const served = serveWatched(platform, ownStage, {
     config: settingsOf(given.node, planOf(stage.workload), stage.knobs),
     inputScope: replaceOrdinaryInputs(),
     stopMicrosMax: STOP_MICROS_MAX,
     actors: [
       ...bankActors,
       alarmType,
-      ...notebookActors(platform.clock),
+      ...notebookActors(platform.clock).map((type) => (cluster.isUpgraded(given.node) ? { ...type, ...NEXT_VERSION } : type)),
       ...programActors(platform, stage.hosts, version),
       ...applicationActors(platform, stage),
       ...agents.actors,
       ...sandboxes.actors,
     ],
-    services: [new StoreCheck(peers), ...clusterServices(peers), ...agents.services, sandboxes, ownProgram(stage.hosts), programOperator()],
+    services: [new StoreCheck(peers), ...ofCluster, ...agents.services, sandboxes, ownProgram(stage.hosts), programOperator()],
     // One more sweeps the sandboxes, and the check of the store keeps asking each peer that has not responded.
     standingTimers: STANDING_TIMERS + 1 + peers.length,
   });

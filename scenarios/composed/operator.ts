@@ -9,7 +9,7 @@ import type { Operator, TroublePart } from './parts.js';
 import { troubleOf } from './plan.js';
 
 async function perform(platform: Platform, cluster: Cluster, part: TroublePart, act: Operation): Promise<void> {
-  const { clock, tracer, transport } = platform;
+  const { tracer } = platform;
   const about = { trouble: part.name, label: act['op'] as string };
   const { nodes } = cluster.roster;
   let hasBegun = false;
@@ -18,7 +18,7 @@ async function perform(platform: Platform, cluster: Cluster, part: TroublePart, 
     tracer.emit({ type: 'trouble.begin', ...about, words, causes } satisfies ProbeEvent);
   };
   cluster.roster = part.changeRoster?.(cluster.roster, act) ?? cluster.roster;
-  await part.perform?.({ clock, tracer, transport, random: platform.random.fork(about.label), cluster, nodes, begin }, act);
+  await part.perform?.({ ...platform, random: platform.random.fork(about.label), cluster, nodes, begin }, act);
   if (hasBegun) tracer.emit({ type: 'trouble.end', ...about } satisfies ProbeEvent);
 }
 

@@ -22,6 +22,8 @@ function meeting(workload: WorkloadPart, trouble: TroublePart): GoalPredicate {
 export const pairGoals = (workloads: readonly WorkloadPart[], troubles: readonly TroublePart[]): Readonly<Record<string, CoverageGoal>> =>
   Object.fromEntries(
     workloads.flatMap((workload) =>
-      troubles.map((trouble) => [`${workload.name} met ${trouble.name}`, { watch: () => meeting(workload, trouble) }]),
+      troubles
+        .filter(({ share }) => share > 0)
+        .map((trouble) => [`${workload.name} met ${trouble.name}`, { watch: () => meeting(workload, trouble) }]),
     ),
   );

@@ -43,7 +43,7 @@ export interface WorkloadPart<Op extends Operation = Operation> {
 export interface TroublePart<Act extends object = object> extends Pick<Scenario, 'faultFactor' | 'mainFaults' | 'drawRollout'> {
   /** Also the kind of its operations. */
   readonly name: string;
-  /** So many of ten seeds have it. */
+  /** So many of ten seeds have it. With 0, only presets do. */
   readonly share: number;
   draw?(random: Random, nodes: number, chaosMicros: Micros): Act;
   /** The nodes after the act. Faults are drawn before the run, for the nodes that follow from the case alone. */
@@ -54,7 +54,7 @@ export interface TroublePart<Act extends object = object> extends Pick<Scenario,
   watch?(): GoalPredicate;
 }
 
-export interface Operator extends Pick<Platform, 'clock' | 'tracer' | 'transport' | 'random'> {
+export interface Operator extends Pick<Platform, 'node' | 'buggify' | 'clock' | 'tracer' | 'transport' | 'random'> {
   readonly cluster: Cluster;
   /** The nodes before the act. */
   readonly nodes: readonly NodeId[];

@@ -16,6 +16,10 @@ export type Plan = Workload &
     readonly isShipped: boolean;
     /** The names of those that were picked. Only generating reads them: a run has the faults and acts that its case lists. */
     readonly troubles: readonly string[];
+    /** The cluster must also serve as the troubles have left it, to clients that still know the lost nodes. */
+    readonly readsBeforeRestart?: true;
+    /** `none`: only leases free the actors of a dead node. `first-seeds`: new nodes are told only the first names, which may all be gone. */
+    readonly membership?: 'none' | 'first-seeds';
   };
 
 export const planOf = (workload: Workload): Plan => workload as Plan; // `drawPlan` made it
@@ -33,6 +37,11 @@ function drawActs(random: Random, trouble: TroublePart, { nodes, clients, rounds
   }).flat();
 }
 
+export const drawWork = (random: Random, workloads: readonly WorkloadPart[], sizes: Sizes): readonly Operation[] =>
+  workloads.flatMap((part) =>
+    part.draw(random.fork(part.name), sizes).map((one) => ('op' in one ? { ...one, op: `${part.name}-${one['op'] as string}` } : one)),
+  );
+
 export function drawPlan(random: Random, chaosMicros: Micros, rounds = 1): Plan {
   const nodes = random.fork('nodes').pick(NODES);
   const isShipped = random.fork('shipped').chance(1, 3);
@@ -41,9 +50,7 @@ export function drawPlan(random: Random, chaosMicros: Micros, rounds = 1): Plan 
   const rankOf = ({ name }: WorkloadPart): number => random.fork(`rank of ${name}`).int(2 ** 30);
   const workloads = WORKLOADS.toSorted((a, b) => rankOf(a) - rankOf(b)).slice(0, random.fork('workloads').pick(WORKLOADS_OF_SEED));
   const troubles = TROUBLES.filter(({ name, share }) => random.fork(`has ${name}`).chance(share, 10));
-  const work = workloads.flatMap((part) =>
-    part.draw(random.fork(part.name), sizes).map((one) => ('op' in one ? { ...one, op: `${part.name}-${one['op'] as string}` } : one)),
-  );
+  const work = drawWork(random, workloads, sizes);
   const acts = troubles.flatMap((part) => drawActs(random.fork(part.name), part, sizes, chaosMicros));
   return {
     nodes,

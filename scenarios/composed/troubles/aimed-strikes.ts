@@ -2,7 +2,7 @@
  * Ends or pauses a node right after an event, and may leave it dead. The seed picks types of events, and each has the same chance however rare it is. So the moments
  * of a migration, a failover or a start are hit as often as those of a call, which faults at random times never manage.
  */
-import type { Micros, NodeId } from '../../../src/core/ports.js';
+import type { Micros, NodeId, Random } from '../../../src/core/ports.js';
 import { SECOND } from '../../../src/core/time.js';
 import type { KelpieEvent } from '../../../src/kelpie/events/kelpie-events.js';
 import type { Operator, TroublePart } from '../parts.js';
@@ -13,7 +13,44 @@ const TYPES_ONE_IN = 16;
 const STRIKES_MAX = 3;
 const VERBS = { crash: 'kills', stop: 'stops', pause: 'pauses', lose: 'loses' } as const;
 
-type Strikes = { readonly how: keyof typeof VERBS; readonly downMicros: Micros; readonly watchMicros: Micros };
+/** Shorter than a message on a steady network, so that the node ends before the next step of the work. */
+const AIMED_MICROS_MAX: Micros = 3_000;
+
+/** Returns the nodes to strike after the event. */
+type Aim = (event: KelpieEvent, emitter: NodeId, nodes: readonly NodeId[]) => readonly NodeId[];
+
+const isResponseOf = (event: KelpieEvent, namespace: string): boolean =>
+  event.type === 'request.answer' && event.actor.startsWith(`${namespace}:`);
+
+const AIMS = {
+  move: (event) => (event.type === 'migrate.move' ? [event.to] : []),
+  step: (event, emitter) => (event.type === 'peer.call' ? [emitter] : []),
+  key: (event, emitter) => (event.type === 'agent.update' ? [emitter] : []),
+  // No node is left that has seen the clock of reminders run.
+  reminder: (event, _emitter, nodes) => (isResponseOf(event, 'alarm') ? nodes : []),
+  sandbox: (event, emitter) => (isResponseOf(event, 'sandboxes') ? [emitter] : []),
+} satisfies Readonly<Record<string, Aim>>;
+
+export type Strikes = {
+  readonly how: keyof typeof VERBS;
+  readonly downMicros: Micros;
+  readonly watchMicros: Micros;
+  /** Strikes once, at this moment, instead of after types of events that the seed picks. */
+  readonly aim?: keyof typeof AIMS;
+};
+
+function randomAim(random: Random): Aim {
+  /** By type: how many more events pass before the strike. Negative for a type that is not picked. */
+  const waits = new Map<string, number>();
+  let strikes = 0;
+  return (event, emitter, nodes) => {
+    const wait = waits.get(event.type) ?? (random.chance(1, TYPES_ONE_IN) ? random.pick([0, 0, 1, 2]) : -1);
+    waits.set(event.type, wait - 1);
+    if (wait !== 0 || strikes++ >= STRIKES_MAX) return [];
+    const named = Object.values(event).filter((value): value is NodeId => nodes.some((node) => node === value));
+    return [random.pick([emitter, ...named])];
+  };
+}
 
 async function strike(operator: Operator, node: NodeId, act: Strikes): Promise<void> {
   const { cluster, clock } = operator;
@@ -42,24 +79,20 @@ export const aimedStrikes: TroublePart<Strikes> = {
   async perform(operator, act) {
     const { cluster, clock, random, begin } = operator;
     const strikes: Promise<void>[] = [];
-    /** By type: how many more events pass before the strike. Negative for a type that is not picked. */
-    const waits = new Map<string, number>();
+    const aim: Aim = act.aim === undefined ? randomAim(random) : AIMS[act.aim];
+    const delayMicros = act.aim === undefined ? 0 : random.int(AIMED_MICROS_MAX);
     const watch = (event: KelpieEvent, emitter: NodeId): void => {
-      const wait = waits.get(event.type) ?? (random.chance(1, TYPES_ONE_IN) ? random.pick([0, 0, 1, 2]) : -1);
-      waits.set(event.type, wait - 1);
-      if (wait !== 0 || strikes.length >= STRIKES_MAX) return;
-      const named = Object.values(event).filter((value): value is NodeId => cluster.roster.nodes.some((node) => node === value));
-      const node = random.pick([emitter, ...named]);
-      strikes.push(
-        new Promise((resolve) => {
-          // The timer moves from the process of the node to that of the operator.
-          clock.after(0, () => {
-            if (!cluster.roster.nodes.includes(node)) return resolve();
-            begin(`${VERBS[act.how]} ${node} after the event ${event.type} of ${emitter}`);
-            resolve(strike(operator, node, act));
-          });
-        }),
-      );
+      if (act.aim !== undefined && strikes.length > 0) return;
+      for (const node of aim(event, emitter, cluster.roster.nodes)) {
+        const { promise, resolve } = Promise.withResolvers<void>();
+        strikes.push(promise);
+        // The timer moves from the process of the node to that of the operator.
+        clock.after(delayMicros, () => {
+          if (!cluster.roster.nodes.includes(node)) return resolve();
+          begin(`${VERBS[act.how]} ${node} after the event ${event.type} of ${emitter}`);
+          resolve(strike(operator, node, act));
+        });
+      }
     };
     cluster.eventWatchers.add(watch);
     await clock.sleep(act.watchMicros);

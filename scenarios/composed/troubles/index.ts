@@ -1,8 +1,11 @@
-/** Every trouble. A new one meets all workloads, and gets a coverage goal with each. */
+/** Every trouble. One with a share meets all workloads, and gets a coverage goal with each. */
 import type { TroublePart } from '../parts.js';
 import { aimedStrikes } from './aimed-strikes.js';
+import { closedClients } from './closed-clients.js';
 import { failedStarts } from './failed-starts.js';
 import { failingCommits, partitions, randomFaults, rollouts, stragglers } from './generated.js';
+import { interruptedChanges } from './interrupted-changes.js';
+import { lateSweeps } from './late-sweeps.js';
 import { malformedMessages } from './malformed-messages.js';
 import { lostNodes, outages, replacements, restarts } from './operators.js';
 import { damagedRecords, fullStore } from './store.js';
@@ -19,6 +22,9 @@ export const TROUBLES: readonly TroublePart[] = [
   replacements,
   aimedStrikes,
   failedStarts,
+  interruptedChanges,
+  lateSweeps,
+  closedClients,
   fullStore,
   damagedRecords,
   malformedMessages,

@@ -11,9 +11,9 @@ const JOIN_MICROS: Micros = 10 * SECOND;
 /** Faults need two nodes to part. */
 export const NODES_MIN = 2;
 
-type Some = { readonly place: number; readonly count: number };
+export type Some = { readonly place: number; readonly count: number };
 
-const someOf = (nodes: readonly NodeId[], { place, count }: Some): readonly NodeId[] => [
+export const someOf = (nodes: readonly NodeId[], { place, count }: Some): readonly NodeId[] => [
   ...new Set(Array.from({ length: count }, (_, nth) => nodeAt(nodes, place + nth))),
 ];
 
@@ -32,8 +32,8 @@ export const lostNodes: TroublePart<{ readonly place: number }> = {
   },
 };
 
-/** Up to all nodes die. The first returns after `downMicros`, and the others `laterMicros` after it. */
-export const outages: TroublePart<Some & { readonly downMicros: Micros; readonly laterMicros: Micros }> = {
+/** Up to all nodes die. The first, or the `early` first ones, return after `downMicros`, and the others `laterMicros` after it. */
+export const outages: TroublePart<Some & { readonly early?: number; readonly downMicros: Micros; readonly laterMicros: Micros }> = {
   name: 'outages',
   share: 3,
   draw: (random, nodes) => ({
@@ -48,7 +48,7 @@ export const outages: TroublePart<Some & { readonly downMicros: Micros; readonly
     await Promise.all(dying.map((node) => cluster.end(node, 'crash')));
     await Promise.all(
       dying.map(async (node, nth) => {
-        await clock.sleep(act.downMicros + (nth === 0 ? 0 : act.laterMicros));
+        await clock.sleep(act.downMicros + (nth < (act.early ?? 1) ? 0 : act.laterMicros));
         await cluster.bringUp(clock, [node], 0);
       }),
     );
@@ -76,8 +76,16 @@ export const restarts: TroublePart<Some & { readonly isRolling: boolean; readonl
   },
 };
 
-/** A node with a new name and an empty disk starts `overlapMicros` before its predecessor ends. */
-export const replacements: TroublePart<{ readonly place: number; readonly how: 'stop' | 'crash'; readonly overlapMicros: Micros }> = {
+type Replacement = { readonly place: number | 'all'; readonly how: 'stop' | 'crash'; readonly overlapMicros: Micros };
+
+const nodesAt = (nodes: readonly NodeId[], place: Replacement['place']): readonly NodeId[] =>
+  place === 'all' ? nodes : [nodeAt(nodes, place)];
+
+/**
+ * A node with a new name and an empty disk starts `overlapMicros` before its predecessor ends. When all nodes are replaced, they end one after
+ * the other, and their successors run newer code.
+ */
+export const replacements: TroublePart<Replacement> = {
   name: 'replacements',
   share: 2,
   draw: (random, nodes) => ({
@@ -85,17 +93,23 @@ export const replacements: TroublePart<{ readonly place: number; readonly how: '
     how: random.pick(['stop', 'stop', 'crash'] as const),
     overlapMicros: random.pick([0, SECOND / 4, 2 * SECOND]),
   }),
-  changeRoster: ({ nodes, named }, { place }) => ({ nodes: nodes.with(place % nodes.length, `n${named + 1}`), named: named + 1 }),
+  changeRoster({ nodes, named }, { place }) {
+    const old = nodesAt(nodes, place);
+    return { nodes: nodes.map((node) => (old.includes(node) ? `n${named + old.indexOf(node) + 1}` : node)), named: named + old.length };
+  },
   async perform({ cluster, clock, nodes, begin }, { place, how, overlapMicros }) {
-    const node = nodeAt(nodes, place);
-    const successor = nodeAt(cluster.roster.nodes, place);
-    begin(`replaces ${node} with ${successor}`);
-    cluster.add(successor);
+    const old = nodesAt(nodes, place);
+    const successors = nodesAt(cluster.roster.nodes, place);
+    begin(`replaces ${old.join(', ')} with ${successors.join(', ')}`);
+    if (place === 'all') cluster.upgrade();
+    for (const successor of successors) cluster.add(successor);
     const end = async (): Promise<void> => {
       await clock.sleep(overlapMicros);
-      await cluster.end(node, how);
-      cluster.retire(node);
+      for (const node of old) {
+        await cluster.end(node, how);
+        cluster.retire(node);
+      }
     };
-    await Promise.all([end(), cluster.bringUp(clock, [successor], JOIN_MICROS)]);
+    await Promise.all([end(), cluster.bringUp(clock, successors, JOIN_MICROS)]);
   },
 };

@@ -1,8 +1,8 @@
-/** The hosts that a scenario starts, loses and restarts itself. Clients know those that are in service, as through a load balancer. */
+/** The hosts that a scenario starts itself. Clients know those that are in service, as through a load balancer. */
 import { Attached } from '../../../src/core/attached.js';
 import type { HostHandle, Hosts } from '../../../src/core/hosts.js';
-import type { NodeId, Platform } from '../../../src/core/ports.js';
-import { type Scenario, serverIds, type Stage } from '../../../src/core/scenario.js';
+import type { NodeId } from '../../../src/core/ports.js';
+import { serverIds, type Stage } from '../../../src/core/scenario.js';
 
 export type FleetHost = HostHandle<unknown>;
 
@@ -18,7 +18,7 @@ export interface FleetDesign {
 const fleets = new Attached<Hosts, Fleet>();
 
 export class Fleet {
-  /** The hosts that are not lost. A replacement takes the place of its predecessor. */
+  /** A replacement takes the place of its predecessor. */
   readonly places: FleetHost[] = [];
   readonly inService = new Set<NodeId>();
   readonly design: FleetDesign;
@@ -35,7 +35,7 @@ export class Fleet {
     return this.places.map(({ name }) => name);
   }
 
-  /** Undefined if it is lost, or was never started. */
+  /** Undefined if it was replaced, or never started. */
   find(name: NodeId): FleetHost | undefined {
     return this.places.find((host) => host.name === name);
   }
@@ -48,20 +48,6 @@ export class Fleet {
   /** Starts a host under the next name, beside the one that has this place. */
   startReplacement(place: number): FleetHost {
     return this.design.launch(`n${++this.#named}`, place);
-  }
-
-  /** The host dies, unless it has ended already, and never returns. */
-  lose(name: NodeId): void {
-    const place = this.names.indexOf(name);
-    if (place >= 0) this.places.splice(place, 1)[0]?.crash();
-  }
-
-  /** Stops or kills each host, so that nothing is left in memory, and starts them again. */
-  async restartAll({ random }: Platform): Promise<void> {
-    const all = [...this.places];
-    const choices = random.fork('restart');
-    await Promise.all(all.map(async (host) => (choices.chance(1, 2) ? host.stop() : host.crash())));
-    for (const host of all) host.restart();
   }
 }
 
@@ -77,13 +63,3 @@ export function nodesInService({ hosts, workload }: Pick<Stage<unknown>, 'hosts'
   if (fleet === undefined) return serverIds(workload);
   return fleet.inService.size > 0 ? [...fleet.inService] : fleet.names;
 }
-
-/** Lets a scenario end and restart its nodes itself, beside the generated faults. */
-export const withFleet = <Parts>(scenario: Scenario<Parts>): Scenario<Parts> => ({
-  ...scenario,
-  startsHosts: true,
-  async setUp(platform, stage) {
-    void new Fleet(stage, stage.workload.nodes, { launch: (name) => stage.hosts.start(name, (own) => scenario.serve(own, stage)) });
-    await scenario.setUp?.(platform, stage);
-  },
-});
