@@ -27,7 +27,7 @@ const STORED = [
       /^stops n1, n2, n3, /,
       /^kills .* migrate\.move/,
       /^stops .* peer\.call/,
-      /^kills .* agent\.update/,
+      /^kills .* request\.answer/,
       /^kills .* request\.answer/,
     ],
   ],

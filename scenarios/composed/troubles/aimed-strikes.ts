@@ -25,7 +25,7 @@ const isResponseOf = (event: KelpieEvent, namespace: string): boolean =>
 const AIMS = {
   move: (event) => (event.type === 'migrate.move' ? [event.to] : []),
   step: (event, emitter) => (event.type === 'peer.call' ? [emitter] : []),
-  key: (event, emitter) => (event.type === 'agent.update' ? [emitter] : []),
+  key: (event, emitter) => (isResponseOf(event, 'agents') ? [emitter] : []),
   // No node is left that has seen the clock of reminders run.
   reminder: (event, _emitter, nodes) => (isResponseOf(event, 'alarm') ? nodes : []),
   sandbox: (event, emitter) => (isResponseOf(event, 'sandboxes') ? [emitter] : []),

@@ -171,7 +171,7 @@ const workloadOf = (stage: Stage<KelpieParts>): ClusterWorkload => stage.workloa
 const programsOf = ({ workload }: Stage<KelpieParts>): readonly ProgramOperation[] => workload.operations.filter(isProgramOperation);
 
 /** A client that uses the bank, the agents and reminders, and migrates ledgers as an operator. */
-export class User {
+class User {
   readonly context: ClientContext;
   readonly bank: BankClient;
   readonly agents: AgentClient;
