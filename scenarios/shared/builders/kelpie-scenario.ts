@@ -30,7 +30,6 @@ import { KELPIE_MEANS } from './kelpie-means.js';
 import { auditMemory } from './node-memory.js';
 import type { CoverageGoal, Scenario, SmallCase, Stage } from '../../../src/core/scenario.js';
 import { SECOND } from '../../../src/core/time.js';
-import type { Hosts } from '../../../src/core/hosts.js';
 import { CAPACITY_KNOBS } from './capacity-knobs.js';
 
 /** A client that performs the drawn operations of a scenario and records them in its history. */
@@ -61,7 +60,7 @@ export interface KelpieScenarioOptions<W extends Workload, Op extends Operation,
   /** What nodes run. */
   program(platform: Platform, stage: Stage<KelpieParts> & { readonly workload: W }): KelpieProgram;
   /** The nodes that this client asks. All when left out. */
-  nodesKnownTo?(client: NodeId, workload: W, hosts: Hosts): ClientOptions['nodes'];
+  nodesKnownTo?(client: NodeId, workload: W): ClientOptions['nodes'];
   openClient(context: ClientContext, stage: Stage<KelpieParts>): Client;
   /** Runs before the chaos phase. */
   setUp?(client: Client, workload: W): Promise<void>;
@@ -109,7 +108,7 @@ export function kelpieScenario<W extends Workload, Op extends Operation, Client 
   // `draw` made the workload and the operations of every case; shrinking only removes some.
   const workloadOf = (stage: Stage<KelpieParts>): W => stage.workload as W;
   const openClient = (platform: Platform, stage: Stage<KelpieParts>, series = ''): Client => {
-    const nodes = options.nodesKnownTo?.(platform.node, workloadOf(stage), stage.hosts);
+    const nodes = options.nodesKnownTo?.(platform.node, workloadOf(stage));
     return options.openClient(clientContext(platform, stage.workload, { nodes, series }), stage);
   };
   return {
