@@ -4,7 +4,7 @@
  * compared.
  */
 import type { Bytes, Clock, Micros, NodeId, ReadTransaction, Timer } from '../../core/ports.js';
-import { heldActorName, registryKeys } from '../storage/keys.js';
+import { heldActorName, nextKey, registryKeys } from '../storage/keys.js';
 import { fromUtf8 } from '../values/json.js';
 import { leaseRecord, type NodeRecord, type Presence as PresenceRecord, presenceRecord } from '../storage/records.js';
 import { parseActorKey } from '../values/ids.js';
@@ -72,7 +72,10 @@ async function showLife(runtime: Runtime, version: number): Promise<void> {
     // A conflict with every claim of this node would be in vain.
     const record = await readNode(transaction.snapshot, node);
     if (record?.life !== incarnation || record.status !== 'active') return;
-    transaction.set(registryKeys.presence(node), encodePresence(runtime, incarnation, version));
+    // A commit that is held up must not land after a successor has written this record, or another node has removed it.
+    const key = registryKeys.presence(node);
+    transaction.addReadConflictRange(key, nextKey(key));
+    transaction.set(key, encodePresence(runtime, incarnation, version));
   });
 }
 
