@@ -1,4 +1,4 @@
-/** `npm run mutants`: measures what the default storm says about the runtime. Survivors are advice, so they leave the exit code at 0. */
+/** `npm run mutants`: measures what the default storm says about the runtime. Survivors are advice, so only `--reach` can fail. */
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
@@ -14,6 +14,7 @@ import { compiling } from './compile-check.js';
 import { hunt } from './hunt.js';
 import { instrument, type Instrumented } from './instrument.js';
 import { inDrawnOrder, type Mutant } from './mutant.js';
+import { reachOf, reachReport, RECORDED, verdictOn } from './reach.js';
 import { killTables, report } from './report.js';
 import { type SeedResult, withBuild } from './seed-runner.js';
 import { scoreStories } from './stories.js';
@@ -37,12 +38,17 @@ const flags = yargs(process.argv.slice(2))
     scenario: { type: 'string', array: true, requiresArg: true, describe: 'Use only the seeds of these scenarios' },
     draw: { type: 'number', default: 0, describe: 'The seed of the draw' },
     count: { type: 'number', default: 300, describe: 'Draw this many mutants that compile; --only makes no draw' },
-    seeds: { type: 'number', default: 1000, describe: 'The size of the storm' },
+    seeds: { type: 'number', default: RECORDED.seeds, describe: 'The size of the storm' },
     depth: { type: 'number', default: 5, describe: 'Further runs for each mutant that survives its first five' },
     stories: {
       type: 'number',
       default: 0,
       describe: 'For this many killed mutants, test whether the story shows the step that decides the run',
+    },
+    reach: {
+      type: 'boolean',
+      conflicts: ['only'],
+      describe: 'Run no mutant, and list the branches that seeds reach only in drills or never. Fails if the core has more than recorded',
     },
     'unit-tests': { type: 'boolean', default: true, describe: 'Try survivors on the unit tests of their directories' },
     tables: { type: 'boolean', describe: 'Also print the cost, reach and kills of each scenario, and the kills of each check' },
@@ -116,8 +122,6 @@ if (candidates.length === 0 && branches.length === 0) {
   console.log(`There is no code of ${RUNTIME} to test.`);
   process.exit(0);
 }
-// Keys come from a report, whose mutants have compiled.
-const mutants = flags.only === undefined ? drawn(candidates) : candidates;
 
 tuneEngine(1);
 const probed = new Map(files.map((one) => [one.file, one.probed]));
@@ -129,13 +133,30 @@ const storm = await withBuild(root, probed, files.at(-1)?.nextCounter ?? 0, asyn
   }
   return results;
 });
+const drills = catalogue.scenarios.filter(isDrill).map(({ id }) => id);
+const seconds = (ms: number): number => Math.round(ms / 1_000);
+
+if (flags.reach === true) {
+  const reach = reachOf(storm, branches, drills);
+  if (flags.tables === true) console.log(killTables({ storm, branches, outcomes: [] }));
+  console.log(reachReport(reach));
+  console.log(`CPU time: ${seconds(cpuMs())} s.`);
+  const isAsRecorded = flags.seeds === RECORDED.seeds && flags.since === undefined && flags.scenario === undefined;
+  const verdict = isAsRecorded ? verdictOn(reach, RECORDED.unreached) : undefined;
+  if (verdict !== undefined) console.log(verdict.message);
+  // A pipe may not have taken the whole list yet.
+  await new Promise((resolve) => process.stdout.write('', resolve));
+  process.exit(verdict?.passes === false ? 1 : 0);
+}
+
 const stormMs = cpuMs();
+// Keys come from a report, whose mutants have compiled.
+const mutants = flags.only === undefined ? drawn(candidates) : candidates;
 
 const numbersIn = (file: string): ReadonlyMap<string, number> =>
   new Map(mutants.flatMap((mutant, nth) => (mutant.file === file ? [[mutant.id, nth] as const] : [])));
 const switched = new Map(files.map((one) => [one.file, one.switched(numbersIn(one.file))]));
 const passing = storm.filter(({ failed }) => failed.length === 0);
-const drills = catalogue.scenarios.filter(isDrill).map(({ id }) => id);
 const { outcomes, stories } = await withBuild(root, switched, 0, async (run) => {
   const hunted = await hunt({
     mutants,
@@ -154,7 +175,6 @@ const unitTests = survivors && (await tryUnitTests(root, survivors, (done) => pr
 
 if (flags.tables === true) console.log(killTables({ storm, branches, outcomes }));
 console.log(report({ storm, branches, outcomes, unitTests, stories }));
-const seconds = (ms: number): number => Math.round(ms / 1_000);
 console.log(
   `CPU time: ${seconds(stormMs)} s until the end of the storm, and ${seconds(cpuMs() - stormMs)} s for the mutants, without unit tests.`,
 );

@@ -23,10 +23,16 @@ function excerpt(source: string): string {
   return line.length > SOURCE_LENGTH_MAX ? `${line.slice(0, SOURCE_LENGTH_MAX)} ...` : line;
 }
 
-const percent = (share: number): string => `${(100 * share).toFixed(1)} %`;
-const section = (title: string, lines: readonly string[]): readonly string[] => (lines.length === 0 ? [] : [title, ...lines, '']);
-const reaching = (storm: readonly SeedResult[], { counter }: Branch): readonly SeedResult[] =>
+export const percent = (share: number): string => `${(100 * share).toFixed(1)} %`;
+export const section = (title: string, lines: readonly string[]): readonly string[] => (lines.length === 0 ? [] : [title, ...lines, '']);
+export const reaching = (storm: readonly SeedResult[], { counter }: Branch): readonly SeedResult[] =>
   storm.filter(({ hits }) => (hits[counter] ?? 0) > 0);
+
+export const branchLine = ({ file, line, kind, source }: Branch): string =>
+  `  ${file}:${line} never ${kind === 'true' || kind === 'false' ? kind : 'entered'}: ${excerpt(source)}`;
+
+export const failureLines = (storm: readonly SeedResult[]): readonly string[] =>
+  storm.flatMap(({ seed, scenario, failed, reason }) => (failed.length === 0 ? [] : `  ${seed} (${scenario}), ${failed.join(', ')}: ${reason}`));
 
 function score(killed: number, all: number): string {
   const { low, high } = wilson(killed, Math.max(1, all));
@@ -78,7 +84,6 @@ export function killTables({ storm, branches, outcomes }: Measured): string {
 }
 
 export function report({ storm, branches, outcomes, unitTests, stories = [] }: Measured): string {
-  const failing = storm.filter(({ failed }) => failed.length > 0);
   const unreached = branches.filter((branch) => reaching(storm, branch).length === 0);
   const survivors = outcomes
     .filter(({ killedBy }) => killedBy === undefined)
@@ -92,17 +97,8 @@ export function report({ storm, branches, outcomes, unitTests, stories = [] }: M
     ...(unitTests === undefined ? [] : [`Unit tests kill ${byUnitTests.length} of the ${survivors.length} others.`]),
   ];
   return [
-    ...section(
-      'Seeds that fail without a mutant, and were not used',
-      failing.map(({ seed, scenario, failed, reason }) => `  ${seed} (${scenario}), ${failed.join(', ')}: ${reason}`),
-    ),
-    ...section(
-      'Unreached branches',
-      unreached.map(
-        ({ file, line, kind, source }) =>
-          `  ${file}:${line} never ${kind === 'true' || kind === 'false' ? kind : 'entered'}: ${excerpt(source)}`,
-      ),
-    ),
+    ...section('Seeds that fail without a mutant, and were not used', failureLines(storm)),
+    ...section('Unreached branches', unreached.map(branchLine)),
     ...section('Directories whose unit tests fail without a mutant, and were not used', unitTests?.failing.map((one) => `  ${one}`) ?? []),
     ...section(
       'Stories without the deciding step',
