@@ -40,6 +40,8 @@ export type ProgramEventBody =
       readonly seen: string;
       readonly unsure: boolean;
       readonly blocked?: true;
+      /** The error says that no living node has the type of an actor, and some node does lack one. */
+      readonly unserved?: true;
     }
   /** `actor` is `ctx.self`, `request` is `ctx.request`, and `version` is that of the code. */
   | {

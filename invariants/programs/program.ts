@@ -44,6 +44,10 @@ export type Source = (typeof REPEATED_SOURCES)[number] | (typeof CHANGING_SOURCE
 
 export const isRepeatedSource = (source: Source): boolean => REPEATED_SOURCES.some((one) => one === source);
 
+/** The global `setTimeout`, and that of `node:timers/promises`. */
+export const TIMER_KINDS = ['callback', 'promise'] as const;
+export type TimerKind = (typeof TIMER_KINDS)[number];
+
 export type Action =
   | { readonly do: 'state.read' | 'state.delete' }
   /** Assigns the state, or its field `items`, the value that it has. */
@@ -77,6 +81,8 @@ export type Action =
       readonly name: string;
       readonly value: Value;
       readonly micros?: Micros;
+      /** It takes this long instead in the first run, which may be longer than every limit of the node. */
+      readonly firstMicros?: Micros;
       readonly throws?: string;
       readonly runs?: number;
       /** It declares `value` as its input, and gets a key. */
@@ -85,7 +91,8 @@ export type Action =
       readonly misuses?: 'kv' | 'reminders' | 'call';
     }
   | { readonly do: 'take'; readonly from: Source }
-  | { readonly do: 'sleep'; readonly micros: Micros; readonly heedsSignal?: true }
+  /** With `timer`, it uses that `setTimeout`, whose order among calls a repeat keeps. If it is awaited at the end, a join observes that order. */
+  | { readonly do: 'sleep'; readonly micros: Micros; readonly heedsSignal?: true; readonly timer?: TimerKind }
   | { readonly do: 'hang' }
   /** `error` and `string` are no `KelpieError`. Anything else is the code of one, known or not. With `runs`, only so many runs throw. */
   | { readonly do: 'throw'; readonly what: string; readonly runs?: number }
@@ -106,7 +113,9 @@ export type Step = Action & {
   readonly awaits?: 'at-end' | 'never';
   /** Of a call that is never awaited: its promise does not even get a handler. */
   readonly ignores?: true;
-  /** A cache saves this read in the even or the odd runs for one purpose. The run does not hold its result. */
+  /** A timer of this length runs beside the step, and is cleared at its end, as for a timeout that only logs. */
+  readonly watchMicros?: Micros;
+  /** A cache saves this read or sleep in the even or the odd runs for one purpose. The run does not hold its result. */
   readonly cached?: 'even' | 'odd';
   /** Changes the objects that it passes, as soon as it has passed them, and those that it gets. */
   readonly scribbles?: true;
@@ -120,6 +129,9 @@ export type Step = Action & {
 
 export const HOOKS = ['onActivate', 'onDeactivate', 'onEnd'] as const;
 export type Hook = (typeof HOOKS)[number];
+
+/** In a run with rehearsals, the result of a record with this name may be lost, as if its node had died before storing it. */
+export const LOSABLE_RECORD = 'mail';
 
 /** A reminder's program no longer runs after it has failed this often, so that every reminder can end. */
 export const REMINDER_FAILURES_MAX = 3;

@@ -180,7 +180,7 @@ export class Requests {
       return violation(`gets what its actor has returned or thrown: ${[...request.allowed.keys()].join(' or ') || 'nothing so far'}`);
     }
     if (code !== undefined) {
-      if (isRetriable(code) && event.at < send.retriesUntil && !request.passedOn.has(code) && !body.blocked)
+      if (isRetriable(code) && event.at < send.retriesUntil && !request.passedOn.has(code) && !body.blocked && !body.unserved)
         return violation('is retried until its deadline');
       // Code compensates for a certain rejection, so that also speaks for the copies of earlier runs.
       const certain = body.unsure ? [] : isRetriable(code) || send.caller === undefined ? [send] : copiesUpTo(send);

@@ -40,11 +40,17 @@ const ofActor = (open: readonly Call[], { actor }: Call): number => open.filter(
 const ofDepth = (open: readonly Call[], { depth }: Call): number => open.filter((other) => other.depth === depth).length;
 
 /** A node that refuses calls below its limits has lost places, and will lose all. Either limit is a reason, so this serves both settings. */
-const refusesOnlyWhenFull = count(COUNTS, 'open calls when it refuses one', ({ settings }) =>
-  ofOpenCalls('request.refuse', (open, call, event) =>
-    ofActor(open, call) >= settings.of(event, 'pendingPerActor') ? undefined : ofDepth(open, call),
-  ),
-);
+const refusesOnlyWhenFull = count(COUNTS, 'open calls when it refuses one', ({ settings }) => {
+  const lackingMemory = new Set<string>();
+  return {
+    'node.memory-full': (_, { node }) => void lackingMemory.add(node),
+    ...ofOpenCalls('request.refuse', (open, call, event) => {
+      // Only other calls can have taken the memory.
+      if (lackingMemory.delete(event.node) && ofActor(open, call) + ofDepth(open, call) > 0) return undefined;
+      return ofActor(open, call) >= settings.of(event, 'pendingPerActor') ? undefined : ofDepth(open, call);
+    }),
+  };
+});
 
 function callsOfOneActor(): On<number | undefined> {
   const calling = new Map<string, number>();

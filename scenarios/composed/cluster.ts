@@ -6,6 +6,8 @@ import type { Workload } from '../../src/core/run.js';
 import { serverIds, type Servers, type Stage } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
 import type { KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
+import type { NodeAccess } from '../../src/kelpie/node-service.js';
+import { outsideWorldOf } from '../shared/programs/outside-world.js';
 import { TroubledStore } from './troubled-store.js';
 
 export interface Roster {
@@ -30,6 +32,8 @@ export class Cluster {
   readonly messageWatchers = new Set<(to: NodeId, bytes: Uint8Array) => void>();
   /** How many troubles delay the sweep of a node that restarts. */
   sweepDelays = 0;
+  /** Of the newest process of each node that has served. */
+  readonly accesses: ReadonlyMap<NodeId, NodeAccess>;
   readonly #servers: Servers;
   /** The event with which a node is ready to serve. */
   readonly #readyType: KelpieEvent['type'];
@@ -42,7 +46,8 @@ export class Cluster {
   /** Those that the view of the cluster lists, as far as events have shown it. */
   readonly #listed = new Set<NodeId>();
 
-  constructor(workload: Workload, servers: Servers) {
+  constructor(workload: Workload, servers: Servers, accesses: ReadonlyMap<NodeId, NodeAccess>) {
+    this.accesses = accesses;
     this.#readyType = workload['membership'] === 'none' ? 'node.register' : 'member.join';
     this.roster = firstRoster(workload);
     this.#servers = servers;
@@ -124,7 +129,7 @@ export class Cluster {
 const clusters = new Attached<Hosts, Cluster>();
 
 export function clusterOf({ hosts, workload, servers }: Stage<unknown>): Cluster {
-  const cluster = clusters.get(hosts) ?? new Cluster(workload, servers as Servers); // the simulator starts the nodes of this scenario
+  const cluster = clusters.get(hosts) ?? new Cluster(workload, servers as Servers, outsideWorldOf(hosts).nodes); // the simulator starts the nodes of this scenario
   clusters.set(hosts, cluster);
   return cluster;
 }

@@ -1,5 +1,5 @@
 /**
- * The database as nodes see it while it is full, or while one of its records is damaged. The stored bytes stay as they are, so the end of the
+ * The database as nodes see it while it is full, cuts its pages short, or has a damaged record. The stored bytes stay as they are, so the end of the
  * damage is like the restore of that record, and the witnesses of the specs see only what nodes have written.
  */
 import {
@@ -15,16 +15,20 @@ import { overriding } from '../drills/rig/store.js';
 /** Gives the value that a read returns for a stored one. */
 export type Damage = (key: Bytes, stored: Bytes) => Bytes;
 
+/** Gives the number of items that a page with so many keeps, at least one. */
+export type PageCut = (items: number) => number;
+
 export class TroubledStore {
   /** For each trouble that fills the store: how much of the reserve is taken. See `Transaction.useReserve`. */
   readonly fillings = new Set<{ readonly usedShare: number }>();
   readonly damages = new Set<Damage>();
+  readonly pageCuts = new Set<PageCut>();
 
   seenThrough(database: Database): Database {
     return overriding(database, {
       transaction: (options) => {
         const inner = database.transaction(options);
-        return this.fillings.size + this.damages.size === 0 ? inner : this.#troubled(inner);
+        return this.fillings.size + this.damages.size + this.pageCuts.size === 0 ? inner : this.#troubled(inner);
       },
     });
   }
@@ -41,7 +45,9 @@ export class TroubledStore {
       },
       getRange: async (begin, end, options) => {
         const page = await inner.getRange(begin, end, options);
-        return { ...page, items: page.items.map(({ key, value }) => ({ key, value: this.#read(key, value) })) };
+        const kept = [...this.pageCuts].reduce((count, cut) => (count > 1 ? cut(count) : count), page.items.length);
+        const items = page.items.slice(0, kept).map(({ key, value }) => ({ key, value: this.#read(key, value) }));
+        return { items, more: page.more || kept < page.items.length };
       },
     };
   }

@@ -8,6 +8,8 @@ import { interruptedChanges } from './interrupted-changes.js';
 import { lateSweeps } from './late-sweeps.js';
 import { malformedMessages } from './malformed-messages.js';
 import { lostNodes, outages, replacements, restarts } from './operators.js';
+import { orders } from './orders.js';
+import { shortPages } from './short-pages.js';
 import { damagedRecords, fullStore } from './store.js';
 
 export const TROUBLES: readonly TroublePart[] = [
@@ -28,4 +30,6 @@ export const TROUBLES: readonly TroublePart[] = [
   fullStore,
   damagedRecords,
   malformedMessages,
+  orders,
+  shortPages,
 ];

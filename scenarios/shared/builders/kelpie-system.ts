@@ -11,6 +11,7 @@ import type { AgentOptions } from '../../../src/kelpie/agents/agent-options.js';
 import { type ClientOptions, KelpieClient } from '../../../src/kelpie/calls/client.js';
 import { type KelpieConfig, kelpieConfig, PLACEMENT_STRATEGIES } from '../../../src/kelpie/settings/config.js';
 import type { InputScope } from '../../../src/kelpie/repeats/input.js';
+import type { Rehearsal } from '../../../src/kelpie/repeats/rehearsal.js';
 import { KelpieNode } from '../../../src/kelpie/node.js';
 import type { NodeService } from '../../../src/kelpie/node-service.js';
 import type { KelpieParts } from '../../../src/kelpie/parts.js';
@@ -57,6 +58,8 @@ export interface KelpieProgram {
   readonly config?: Partial<KelpieConfig>;
   readonly capacities?: Capacities;
   readonly waitingBytesMax?: number;
+  readonly actorBytesMax?: number;
+  readonly rehearsal?: Rehearsal;
   readonly stopMicrosMax?: Micros;
   /** How many timers its periodic tasks keep. */
   readonly standingTimers?: number;
@@ -71,7 +74,7 @@ export const serveKelpie = (platform: Platform, { knobs, parts, calendar }: Stag
     ...program,
     config: { ...configOf(knobs), ...program.config },
     capacities: program.capacities ?? capacitiesOf(knobs),
-    parts: onCalendar(parts, calendar),
+    parts: { ...onCalendar(parts, calendar), ...(program.rehearsal && { rehearsal: program.rehearsal }) },
   }).run();
 
 /** Like `serveKelpie`, for Kelpie's own scenarios. One node counts the use of the API, because that costs time. */

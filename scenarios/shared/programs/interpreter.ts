@@ -14,6 +14,7 @@ import { TRANSACTION_KEYS_MAX } from '../../../src/kelpie/settings/limits.js';
 import { stepCode } from './code.js';
 import { errorOf, record, take } from './outside-steps.js';
 import type { OutsideWorld } from './outside-world.js';
+import { besideTimer, PLAIN_SLEEPS } from './plain-inputs.js';
 import { type Api, report, scribble, sendCall } from './send.js';
 
 export type ProgramContext = Context<State | undefined>;
@@ -56,9 +57,9 @@ export class ProgramRun {
   readonly #purpose: string;
   readonly #repeats: number;
   readonly #held: string[] = [];
-  /** The calls that are awaited at the end or by a join, and their outcomes in the order in which they have ended. */
   /** Code that outlasts its run must not change the result of a later one, which may still wait for its commit. */
   readonly #oldResult: unknown;
+  /** The calls and timers that are awaited at the end or by a join, and their outcomes in the order in which they have ended. */
   readonly #open: Promise<unknown>[] = [];
   readonly #ended: string[] = [];
   /** How often it has made each call. */
@@ -116,7 +117,7 @@ export class ProgramRun {
         continue;
       }
       const pending =
-        step.do === 'call' && step.awaits === 'at-end'
+        (step.do === 'call' || step.do === 'sleep') && step.awaits === 'at-end'
           ? this.#callInParallel(step)
           : this.#perform(step).catch((error: unknown) => this.#noteDamage(step, error));
       if (step.do.startsWith('reminders.')) this.#reminderChange = pending;
@@ -153,7 +154,8 @@ export class ProgramRun {
 
   async #awaitStep(step: Step): Promise<unknown> {
     try {
-      const value = await this.#perform(step);
+      const { watchMicros } = step;
+      const value = await (watchMicros === undefined ? this.#perform(step) : besideTimer(watchMicros, () => this.#perform(step)));
       this.#reportStep(step, observed(value));
       if (step.scribbles !== true || value === undefined || step.do === 'state.read' || step.do === 'return') return value;
       const copy = asJson(value);
@@ -251,8 +253,10 @@ export class ProgramRun {
       case 'take':
         return take(step.from, ctx, { failures: this.#occasion.failures ?? 0, repeats: this.#repeats });
       case 'sleep':
-        this.#waits(step.micros);
-        await (step.heedsSignal === true ? this.#sleepUnlessAborted(step.micros) : platform.clock.sleep(step.micros));
+        // A repeat holds a timer back until its turn.
+        this.#waits(step.timer !== undefined && this.#repeats > 0 ? null : step.micros);
+        if (step.timer !== undefined) await PLAIN_SLEEPS[step.timer](step.micros);
+        else await (step.heedsSignal === true ? this.#sleepUnlessAborted(step.micros) : platform.clock.sleep(step.micros));
         return ctx.signal.aborted ? 'aborted' : 'not aborted';
       case 'hang':
         this.#waits(null);

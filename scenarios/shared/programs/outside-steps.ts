@@ -1,6 +1,6 @@
 /** The steps by which a generated program gets values from outside its actor: records, the time and randomness. */
 import { ERROR_CODES } from '../../../invariants/programs/model.js';
-import type { Source, Step } from '../../../invariants/programs/program.js';
+import { LOSABLE_RECORD, type Source, type Step } from '../../../invariants/programs/program.js';
 import { build, shown, thrown } from '../../../invariants/programs/values.js';
 import type { Platform } from '../../../src/core/ports.js';
 import type { Context } from '../../../src/kelpie/actor/define-actor.js';
@@ -20,7 +20,19 @@ interface Recorder {
 
 const LETTERS = ['a', 'b', 'c'];
 
+/** More causes, and more text, than a journal keeps of an error. */
+const CAUSES = 8;
+const BODY_CHARACTERS = 6_000;
+
+/** As a client of HTTP throws it, with credentials and with causes of every kind. */
+function requestError(causes: number): Error {
+  const cause = causes === 0 ? undefined : requestError(causes - 1);
+  const error = new AggregateError([{ code: 'ECONNRESET' }], 'the request has failed', { cause });
+  return Object.assign(error, { status: 502, password: 'correct-horse-battery', body: 'x'.repeat(BODY_CHARACTERS) });
+}
+
 export function errorOf(what: string): unknown {
+  if (what === 'request') return requestError(CAUSES);
   if (what === 'string') return 'a string';
   return what === 'error' ? new TypeError('a bug in the actor') : new KelpieError(what as KelpieErrorCode, 'rejected by the actor');
 }
@@ -67,19 +79,21 @@ export async function record(step: Extract<Step, { readonly do: 'record' }>, ctx
   const about = { actor: ctx.self.key, run };
   const throws = repeats < (step.runs ?? Number.POSITIVE_INFINITY) ? step.throws : undefined;
   const input = step.hasInput === true ? shown(build(step.value)) : undefined;
+  const micros = (repeats === 0 ? step.firstMicros : undefined) ?? step.micros;
+  const mayBeLost = world.losesResults && step.name === LOSABLE_RECORD;
   const work = async (_?: string, key?: string): Promise<unknown> => {
     const result = [world.nextName('w'), build(step.value)];
     const code = throws === undefined || ERROR_CODES.includes(throws) ? throws : 'actor-error';
     const failure = step.misuses !== undefined ? 'invalid-argument' : (code ?? (result[1] instanceof Map ? 'invalid-argument' : undefined));
     const seen = failure === undefined ? shown(result) : thrown(failure);
-    const details =
-      throws === undefined || step.misuses !== undefined ? { returns: true as const } : causeOf(KelpieError.from(errorOf(throws)));
+    const returns = mayBeLost ? {} : { returns: true as const };
+    const details = throws === undefined || step.misuses !== undefined ? returns : causeOf(KelpieError.from(errorOf(throws)));
     report(platform.tracer, {
       type: 'program.work',
       ...about,
       seen,
       unsure: failure !== undefined,
-      micros: step.micros ?? 0,
+      micros: micros ?? 0,
       ...details,
       ...(key !== undefined && { key }),
     });
@@ -87,7 +101,7 @@ export async function record(step: Extract<Step, { readonly do: 'record' }>, ctx
     // A repeat does not run the function, so this value must not take the place of one that the program takes.
     ctx.random.int(1_000);
     PLAIN_INPUTS['Math.random']();
-    if (step.micros !== undefined) await platform.clock.sleep(step.micros);
+    if (micros !== undefined) await platform.clock.sleep(micros);
     if (throws !== undefined) throw errorOf(throws);
     return result;
   };

@@ -31,11 +31,13 @@ export interface Sender {
   readonly by: string;
   /** Replaces `send` in the argument. */
   readonly name?: string;
+  /** Some node lacks a type of actors. */
+  readonly mayBeUnserved?: boolean;
 }
 
 /** Resolves with the result, or rejects with the call's error. With `scribbles`, it changes its argument and the result that it got. */
 export async function sendCall(
-  { api, tracer, send, by, name: own }: Sender,
+  { api, tracer, send, by, name: own, mayBeUnserved = false }: Sender,
   given: Call & { readonly scribbles?: true; readonly ignores?: true },
 ): Promise<unknown> {
   const { actor, operation, steps, argument, typed, deadlineMicros, requestId, scribbles } = given;
@@ -67,6 +69,7 @@ export async function sendCall(
       seen: thrown(error.code),
       unsure: error.unsure,
       ...(error.blocked && { blocked: true }),
+      ...(error.unserved && mayBeUnserved && { unserved: true }),
     });
     throw error;
   }
