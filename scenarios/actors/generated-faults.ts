@@ -12,6 +12,7 @@ export const generatedFaults: Scenario<KelpieParts> = programScenario({
     'invocation tried again': commitGoals['invocation tried again'],
     'call between actors repeated': seen('request.duplicate', ({ request }) => request.includes('/')),
   },
+  variesNodes: true,
   features: { reminders: 'always', large: 'never', limits: 'never' },
   // So that calls which code has not awaited take the places of later ones.
   knobs: { callsInFlight: { min: 1, max: 10, normal: 2 } },

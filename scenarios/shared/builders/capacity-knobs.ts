@@ -4,15 +4,19 @@ import { type Capacities, CAPACITIES, type Capacity, REAL_CAPACITIES } from '../
 
 const CAPACITY_PREFIX = 'capacities.';
 
-const knobsOf = (isWanted: (capacity: Capacity) => boolean): Readonly<Record<string, KnobRange>> =>
+const knobsOf = (isWanted: (capacity: Capacity, name: string) => boolean): Readonly<Record<string, KnobRange>> =>
   Object.fromEntries(
     Object.entries<Capacity>(CAPACITIES)
-      .filter(([, capacity]) => isWanted(capacity))
+      .filter(([name, capacity]) => isWanted(capacity, name))
       .map(([name, { real, lowest }]) => [CAPACITY_PREFIX + name, { min: lowest, max: real, normal: real, isCapacity: true }]),
   );
 
 /** Those that clients do not notice. */
 export const CAPACITY_KNOBS = knobsOf(({ rejects }) => rejects !== true);
+
+/** For a scenario whose clients expect the rejections of these. */
+export const knobsOfCapacities = (...names: readonly (keyof Capacities)[]): Readonly<Record<string, KnobRange>> =>
+  knobsOf((_, name) => names.some((wanted) => wanted === name));
 
 export const LOWEST_CAPACITIES = Object.fromEntries(Object.entries(CAPACITIES).map(([name, { lowest }]) => [name, lowest])) as Capacities;
 
