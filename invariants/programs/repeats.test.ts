@@ -54,6 +54,21 @@ describe('a repeat', () => {
     expect(judged('2')).toMatch(/^call 1 .* again, since an earlier run has acted on that/);
   });
 
+  it('may get another result for a read that the run with the effect has left out', () => {
+    const begin = request();
+    const first = begin();
+    first.call('a', '1');
+    first.begins('b');
+    begin().effect('b');
+    const judged = (seen) => {
+      const run = begin();
+      run.call('a', seen);
+      run.call('b', '1');
+      return run.ends();
+    };
+    expect(['2', '3'].map(judged)).toEqual([undefined, undefined]);
+  });
+
   it('may get another outcome for a failed call that was the last', () => {
     const run = after((first) => first.call('a', REJECTED));
     run.call('a', '1');

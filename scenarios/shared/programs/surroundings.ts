@@ -5,6 +5,7 @@ import type { Micros, NodeId, Platform, Random } from '../../../src/core/ports.j
 import type { ActorType } from '../../../src/kelpie/actor/actor.js';
 import { defineActor } from '../../../src/kelpie/actor/define-actor.js';
 import type { Rehearsal } from '../../../src/kelpie/repeats/rehearsal.js';
+import { KEPT_FACTOR } from '../../../src/kelpie/repeats/stored-journal.js';
 import { NAMESPACE_BYTES_MAX, OUTCOME_KEPT_MICROS } from '../../../src/kelpie/settings/limits.js';
 import type { KelpieProgram } from '../builders/kelpie-system.js';
 import { numbered } from '../workloads/draw-operations.js';
@@ -15,7 +16,7 @@ export type Surroundings = {
   /** The limits of memory of every node. */
   readonly actorBytesMax?: number;
   readonly waitingBytesMax?: number;
-  /** This node lacks one type of actors, and has more others than it can list for its peers. So they find out by trying. */
+  /** This node lacks one type of actors, and has more others than it can list for its peers. So they send it calls that it must pass on. */
   readonly odd?: { readonly node: NodeId; readonly lacks: string };
   /** Nodes force further runs of operations and lose results of records, as in the simulation of a user's actors. */
   readonly rehearses?: true;
@@ -29,8 +30,8 @@ const ACTOR_BYTES: readonly number[] = [6_000, 10_000, 20_000];
 const WAITING_BYTES: readonly number[] = [8_000, 30_000];
 const UNLISTED_TYPES = 160;
 
-/** An outcome is deleted in the second pass after its time, and the first of these passes finds nothing to delete. */
-export const KEPT_TIMES_MICROS: readonly Micros[] = [0.6, 1.1, 1.1].map((times) => Math.round(times * OUTCOME_KEPT_MICROS));
+/** A pass over expired records follows each: before any time is over, twice after that of outcomes, and after that of journals. */
+export const KEPT_TIMES_MICROS: readonly Micros[] = [0.6, 1.1, 1.1, KEPT_FACTOR].map((times) => Math.round(times * OUTCOME_KEPT_MICROS));
 
 export function drawSurroundings(random: Random, nodes: number): Surroundings {
   const has = (name: string): boolean => random.fork(name).chance(1, 3);
