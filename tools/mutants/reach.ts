@@ -59,5 +59,8 @@ export function verdictOn(reach: Reach, recorded: number): ReachVerdict {
       passes: false,
       message: `That is more than the ${recorded} of ${record}. For each new branch, widen a generator, make it an assertion, or delete the code.`,
     };
-  return { passes: true, message: unreached < recorded ? `That is fewer than ${recorded}, so lower ${record}.` : 'That is the recorded number.' };
+  return {
+    passes: true,
+    message: unreached < recorded ? `That is fewer than ${recorded}, so lower ${record}.` : 'That is the recorded number.',
+  };
 }

@@ -32,7 +32,9 @@ export const branchLine = ({ file, line, kind, source }: Branch): string =>
   `  ${file}:${line} never ${kind === 'true' || kind === 'false' ? kind : 'entered'}: ${excerpt(source)}`;
 
 export const failureLines = (storm: readonly SeedResult[]): readonly string[] =>
-  storm.flatMap(({ seed, scenario, failed, reason }) => (failed.length === 0 ? [] : `  ${seed} (${scenario}), ${failed.join(', ')}: ${reason}`));
+  storm.flatMap(({ seed, scenario, failed, reason }) =>
+    failed.length === 0 ? [] : `  ${seed} (${scenario}), ${failed.join(', ')}: ${reason}`,
+  );
 
 function score(killed: number, all: number): string {
   const { low, high } = wilson(killed, Math.max(1, all));

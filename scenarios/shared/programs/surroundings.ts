@@ -45,7 +45,9 @@ export function drawSurroundings(random: Random, nodes: number): Surroundings {
 }
 
 const unusedTypes = (): readonly ActorType[] =>
-  numbered('unused', UNLISTED_TYPES).map((name) => defineActor({ name: name.padEnd(NAMESPACE_BYTES_MAX, '-'), state: () => ({}), operations: {} }));
+  numbered('unused', UNLISTED_TYPES).map((name) =>
+    defineActor({ name: name.padEnd(NAMESPACE_BYTES_MAX, '-'), state: () => ({}), operations: {} }),
+  );
 
 /** It compares nothing, since the model judges every run. */
 const rehearsalBy = (random: Random): Rehearsal => ({

@@ -180,7 +180,16 @@ export function withPrograms(random: Random, chaosMicros: Micros, workload: Clus
     clients: [client],
     chaosMicros,
     operations: random.between(PROGRAM_OPERATIONS.min, PROGRAM_OPERATIONS.max),
-    features: { slow: 'never', hangs: 'never', timers: 'never', overruns: 'never', large: 'never', limits: 'never', bulk: 'never', finishing: 'always' },
+    features: {
+      slow: 'never',
+      hangs: 'never',
+      timers: 'never',
+      overruns: 'never',
+      large: 'never',
+      limits: 'never',
+      bulk: 'never',
+      finishing: 'always',
+    },
   });
   return { ...workload, clients: client, operations: [...workload.operations, ...operations].sort((a, b) => a.atMicros - b.atMicros) };
 }
