@@ -1,8 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { DatabaseError, databaseErrorCode } from '../../core/ports.js';
 import { lab, type LabContext } from '../fixtures/lab.js';
+import { KelpieError } from '../values/errors.js';
 import type { Json } from '../values/json.js';
-import { compareUtf8 } from './kv.js';
+import { compareUtf8, StoreView } from './kv.js';
 
 const KEYS = ['a', 'a/1', 'a/2', 'a/2/x', 'a/3', 'b', 'b/\u{1f600}', 'b/\uffee', 'c'] as const;
 
@@ -204,4 +206,13 @@ describe('the key-value space', () => {
     });
     expect(result).toEqual({ kind: 'ok', result: Array.from({ length: 5 }, () => 'actor-deactivated') });
   });
+});
+
+test('a read that the database fails decides the run, even after a rejected write', async () => {
+  const platform = { clock: { monotonicMicros: () => 0 }, database: { transaction: () => ({}) } };
+  const view = new StoreView({ platform, config: { storeMicros: 1 }, parts: {}, inputScope: { run: (_, work) => work() } });
+  view.failure = new KelpieError('too-large', 'a rejected write');
+  const tooOld = new DatabaseError(databaseErrorCode.transactionTooOld, 'too old');
+  await expect(view.read(() => Promise.reject(tooOld))).rejects.toMatchObject({ code: 'transaction-conflict' });
+  expect(view.failure).toBe(tooOld);
 });

@@ -39,7 +39,7 @@ export class StoreView {
   #begunMicros: Micros = 0;
   #replaced = false;
   #openReads = 0;
-  /** The first failed read or rejected write. The invocation cannot commit after it, even if its code catches the error. */
+  /** The first read that the database has failed, or else the first other failed read or rejected write. The invocation cannot commit after it, even if its code catches the error. */
   failure: unknown;
   /** Number of keys read from the database. */
   reads = 0;
@@ -78,6 +78,8 @@ export class StoreView {
     try {
       return await this.#runtime.inputScope.run(undefined, () => read(this.transaction, this.#runtime.parts.readValue));
     } catch (error) {
+      // A failed read makes the code run again, even after a rejected write. What the code makes of this error is not its response.
+      if (error instanceof DatabaseError && !(this.failure instanceof DatabaseError)) this.failure = error;
       this.failure ??= error;
       throw readError(error);
     } finally {
