@@ -39,7 +39,10 @@ export class StoreView {
   #begunMicros: Micros = 0;
   #replaced = false;
   #openReads = 0;
-  /** The first read that the database has failed, or else the first other failed read or rejected write. The invocation cannot commit after it, even if its code catches the error. */
+  /**
+   * The first read that the database has failed, or else the first other failed read or rejected write. The invocation cannot commit after it,
+   * even if its code catches the error.
+   */
   failure: unknown;
   /** Number of keys read from the database. */
   reads = 0;
