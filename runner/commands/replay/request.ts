@@ -80,8 +80,14 @@ async function beforeOf(
   /** Nothing is saved for such a case: what it does first is what it must do again. */
   async function unsaved(project: Project, given: Case, words: readonly string[]): Promise<Before & Pick<Request, 'checker'>> {
     const checker = await crossCheckerOf(flags, project.catalogue, [given.scenario], signal);
-    const run = caseFor(checker, withoutFaults(switchedOff, goingPast(flags.past, given), '--without-fault'));
+    const whole = caseFor(checker, goingPast(flags.past, given));
     await exploreFirst(signal, project.catalogue);
+    // A saved result may be that of other code, which would credit the faults with the effect of an edit.
+    const full = switchedOff.length === 0 ? undefined : await runCase(whole, { ...project.workers, signal });
+    // Reports name the faults of the run, some of which are only chosen while it runs.
+    const ofRun = full?.run.case ?? whole;
+    const hasAll = switchedOff.every((label) => ofRun.faults.some((fault) => fault.label === label));
+    const run = withoutFaults(switchedOff, hasAll ? ofRun : whole, '--without-fault');
     const first = await runCase(run, { ...project.workers, signal, onStart: early.onStart });
     const same = [...words, ...caseWordsOf(flags)];
     const commands = {
@@ -89,9 +95,6 @@ async function beforeOf(
       ...(switchedOff.length === 0 && { shrink: toolCommand('shrink', ...same) }),
     };
     showFailure(first, commands.reproduce, { args: flags, early });
-    // A saved result may be that of other code, which would credit the faults with the effect of an edit.
-    const full =
-      switchedOff.length === 0 ? undefined : await runCase(caseFor(checker, goingPast(flags.past, given)), { ...project.workers, signal });
     return { project, run, expected: expectedOf(verdictOf(first.run)), withFaults: full && verdictOf(full.run), commands, checker, first };
   }
 
