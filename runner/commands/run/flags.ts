@@ -54,6 +54,6 @@ export const RUN_HELP: Help<keyof typeof RUN_FLAGS> = {
     ['run --scenario ./bank.sim.ts --seed 7', 'one seed of your simulation'],
     ['run --seed 7 --fault crash/kill', 'with this fault only'],
     ['run --seed 7 --debug --at 110', 'pause a debugger at event 110'],
-    ['run --scenario single-activation-race --seed 1 --bug racy-claim', 'a known bug: an actor gets two owners'],
+    ['run --scenario single-activation-race --seed 9 --bug racy-claim', 'a known bug: an actor gets two owners'],
   ],
 };

@@ -40,6 +40,6 @@ export const SHRINK_HELP: Help<keyof typeof SHRINK_FLAGS> = {
   common: ['scenario', 'bug', 'budget', 'out', 'html', 'json'],
   examples: [
     ['shrink found/failures/01-total.json', 'writes 01-total.min.json beside it'],
-    ['shrink 1 --scenario single-activation-race --bug racy-claim', 'a seed with a known bug'],
+    ['shrink 9 --scenario single-activation-race --bug racy-claim', 'a seed with a known bug'],
   ],
 };
