@@ -1,148 +1,154 @@
-/** Calls to other actors are not rolled back. So a failure is indeterminate if it interrupts code that has made some, but not if that code throws it. */
+/**
+ * Calls to other actors are not rolled back. So a failure is indeterminate if it interrupts code that has made some, but not if that code throws it.
+ * The runtime names the reason of each indeterminate error, and the named thing must have happened to the request.
+ */
 import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 import type { TraceEvent } from '../../src/core/trace.js';
+import { type Doubt, DOUBTS } from '../../src/kelpie/events/doubt.js';
 import { localKey } from '../bookkeeping/event-keys.js';
 import { ByTicket } from '../bookkeeping/tickets.js';
 import { type AnyBody, anyBodyOf } from '../programs/program-events.js';
 
 /** An invocation ends with these only if its code throws them, or returns what is no JSON. */
-const THROWN: ReadonlySet<string | null> = new Set(['invalid-argument', 'actor-error', 'not-found']);
+const THROWN: ReadonlySet<string> = new Set(['invalid-argument', 'actor-error', 'not-found']);
 
-interface Call extends Progress {
-  readonly invoked: number;
+/** `journals-are-kept`, `stalls-have-a-cause` and `errors-tell-the-truth` judge what these name. */
+const JUDGED_ELSEWHERE: readonly Doubt[] = ['unfinished', 'stopping'];
+
+/** The reasons that repeat the word of an actor's code, which may call an error of the runtime indeterminate. */
+const OF_CODE: readonly Doubt[] = ['thrown', 'hook'];
+
+/** What has happened to any copy of a request, or to `onActivate`. */
+class Causes extends Set<Doubt> {
+  /** Calls of clients and nodes under its id. Each has its own outcome. */
+  senders = 0;
+  /** The end of a run that had called another actor, and did not end by itself. */
+  interruption: TraceEvent | undefined;
 }
 
-interface Progress {
+interface Run {
+  readonly causes: Causes;
   hasCalled: boolean;
-  /** A run that had called another actor was interrupted. */
-  mustDoubt: boolean;
-  mayDoubt: boolean;
 }
+
+type BodyOf<Type> = Extract<AnyBody, { readonly type: Type }>;
 
 class DoubtHasACauseChecker implements Checker {
   comparisons = 0;
-  readonly #calls = new Map<string, Call>();
-  /** Requests that were sent several times, or by a node. Each copy has its own outcome. */
-  readonly #shared = new Set<string>();
-  /** By incarnation and actor. */
-  readonly #running = new Map<string, Call | undefined>();
-  readonly #byTicket = new ByTicket<Call | undefined>();
-  /** By incarnation and actor, for those that activate: what the hook has done. Its error goes to the calls that wait. */
-  readonly #hooks = new Map<string, Progress>();
+  readonly #requests = new Map<string, Causes>();
+  readonly #runs = new ByTicket<Run>();
+  /** By process and actor: the run that has begun last, and that of `onActivate`. */
+  readonly #latest = new Map<string, Run>();
+  readonly #hooks = new Map<string, Run>();
 
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = anyBodyOf(event);
-    if (body.type === 'program.send' && body.by === 'node' && body.call.requestId !== undefined) this.#shared.add(body.call.requestId);
-    if (body.type === 'client.invoke') {
-      if (this.#calls.has(body.request)) this.#shared.add(body.request);
-      this.#calls.set(body.request, { invoked: event.index, hasCalled: false, mustDoubt: false, mayDoubt: false });
-    }
-    const call = this.#callOf(event, body);
-    if (body.type === 'invoke.start') {
-      this.#running.set(localKey(event, body.actor), call);
-      this.#byTicket.set(event, call);
-    }
-    const hasHookFailed = this.#followHook(event, body);
-    if (call === undefined) return undefined;
-    call.mayDoubt ||= hasHookFailed;
-    if (body.type !== 'client.answer') return note(call, body);
-    if (this.#shared.has(body.request)) return undefined;
-
-    const violation = (expected: string, seen: string) =>
-      violationAt(event, `${body.request} ${expected}`, seen, undefined, [call.invoked]);
-    if (body.outcome !== 'ok') this.comparisons++;
-    if (body.outcome === 'error' && call.mustDoubt) {
-      return violation('is indeterminate, since it was interrupted after a call to another actor', `'${body.code}' is reported as certain`);
-    }
-    if (body.outcome !== 'unknown' || !THROWN.has(body.code) || call.mustDoubt || call.mayDoubt) return undefined;
-    return violation('has certainly failed, since its actor has rejected it', `'${body.code}' is reported as indeterminate`);
+    if (body.type === 'request.answer') return this.#judgeNode(event, body);
+    if (body.type === 'client.answer') return this.#judgeClient(event, body);
+    this.#note(event, body);
+    return undefined;
   }
 
-  /** Returns whether the event is an answer with the error of a hook that may be indeterminate. */
-  #followHook(event: TraceEvent, body: AnyBody): boolean {
-    if (body.type === 'activate.load')
-      this.#hooks.set(localKey(event, body.actor), { hasCalled: false, mustDoubt: false, mayDoubt: false });
-    else if (body.type === 'activate.done') this.#hooks.delete(localKey(event, body.actor));
-    else if (isOfCode(body)) {
-      const hook = this.#hooks.get(localKey(event, body.actor));
-      if (hook !== undefined) note(hook, body);
-    }
-    return body.type === 'request.answer' && this.#hooks.get(localKey(event, body.actor))?.mayDoubt === true;
+  #causesOf(request: string): Causes {
+    return this.#requests.getOrInsertComputed(request, () => new Causes(JUDGED_ELSEWHERE));
   }
 
-  #callOf(event: TraceEvent, body: AnyBody): Call | undefined {
-    if (body.type === 'program.end') return this.#running.get(localKey(event, body.actor));
-    if (isOfCode(body)) return this.#byTicket.get(event);
-    return 'request' in body && typeof body.request === 'string' ? this.#calls.get(body.request) : undefined;
+  #note(event: TraceEvent, body: AnyBody): unknown {
+    switch (body.type) {
+      case 'client.invoke':
+        return this.#causesOf(body.request).senders++;
+      case 'program.send':
+        return body.by === 'node' && body.call.requestId !== undefined && this.#causesOf(body.call.requestId).senders++;
+      case 'forward.fail':
+        return body.why === 'timeout' && this.#causesOf(body.request).add('unanswered');
+      case 'request.duplicate':
+        return body.how === 'joined' && this.#causesOf(body.request).add('joined');
+      case 'invoke.suspected':
+        return this.#causesOf(body.request).add('suspected');
+      case 'activate.load': {
+        const hook = { causes: new Causes(), hasCalled: false };
+        this.#hooks.set(localKey(event, body.actor), hook);
+        return this.#latest.set(localKey(event, body.actor), hook);
+      }
+      case 'invoke.start': {
+        const run = this.#runs.get(event) ?? { causes: this.#causesOf(body.request), hasCalled: false };
+        this.#runs.set(event, run);
+        this.#latest.set(localKey(event, body.actor), run);
+        return noteOfRun(run, event, body);
+      }
+      case 'commit.unknown':
+      case 'program.end':
+        return noteOfRun(this.#latest.get(localKey(event, body.actor)), event, body);
+      case 'call.start':
+      case 'call.end':
+      case 'record.start':
+      case 'invoke.end':
+        return noteOfRun(body.ticket === null ? this.#hooks.get(localKey(event, body.actor)) : this.#runs.get(event), event, body);
+      default:
+        return undefined;
+    }
+  }
+
+  #judgeNode(event: TraceEvent, { actor, request, outcome, doubt }: BodyOf<'request.answer'>): ViolationDetails | undefined {
+    if (doubt === undefined) return undefined;
+    this.comparisons++;
+    const causes = this.#causesOf(request);
+    const hasHappened = doubt === 'hook' ? this.#hooks.get(localKey(event, actor))?.causes.has('interrupted') === true : causes.has(doubt);
+    causes.add('reported');
+    if (hasHappened || (OF_CODE.includes(doubt) && !THROWN.has(outcome))) return undefined;
+    return violationAt(
+      event,
+      `${request} is indeterminate only if ${DOUBTS[doubt]}`,
+      `'${outcome}' is reported as indeterminate without that`,
+    );
+  }
+
+  #judgeClient(event: TraceEvent, { request, outcome, code, doubt }: BodyOf<'client.answer'>): ViolationDetails | undefined {
+    if (outcome === 'ok') return undefined;
+    this.comparisons++;
+    const causes = this.#causesOf(request);
+    if (doubt === 'reported' && !causes.has(doubt))
+      return violationAt(
+        event,
+        `${request} has certainly failed, since no node has doubted that`,
+        `'${code}' is reported as indeterminate`,
+      );
+    if (outcome === 'unknown' || causes.interruption === undefined || causes.senders !== 1) return undefined;
+    const expected = `${request} is indeterminate, since it was interrupted after a call to another actor`;
+    return violationAt(event, expected, `'${code}' is reported as certain`, undefined, [causes.interruption.index]);
   }
 }
 
-const OF_CODE = ['call.start', 'call.end', 'record.start', 'program.end'] as const;
-
-const isOfCode = (body: AnyBody): body is Extract<AnyBody, { readonly type: (typeof OF_CODE)[number] }> =>
-  OF_CODE.some((type) => type === body.type);
-
-function note(call: Progress, body: AnyBody): undefined {
-  switch (body.type) {
-    case 'call.start':
-      call.hasCalled ||= body.onlyReads !== true;
-      break;
-    case 'call.end':
-      call.mayDoubt ||= body.outcome !== 'ok';
-      break;
-    case 'invoke.start':
-      call.mustDoubt ||= call.hasCalled && body.tries > 1;
-      // Without a ticket, its calls are unknown.
-      call.mayDoubt ||= body.ticket === undefined;
-      break;
-    case 'invoke.end':
-      call.mustDoubt ||= call.hasCalled && (body.outcome === 'ended' || body.codeRuns === true);
-      // Its first call may have been stored and not yet sent, and the actor then finishes the operation.
-      call.mayDoubt ||= body.outcome === 'ended' && body.codeRuns === true;
-      call.hasCalled = false;
-      break;
-    case 'program.end':
-      // Code that returns has not rejected the call, so a failure after that is like one of its commit.
-      call.mayDoubt ||= call.hasCalled && !body.threw;
-      break;
-    case 'record.start':
-      // The function of a record may have had an effect, however it ends.
-      call.mayDoubt = true;
-      break;
-    case 'operation.interrupt':
-    case 'operation.stall':
-      // Its actor or an operator may run it again.
-      call.mayDoubt = true;
-      break;
-    case 'client.attempt':
-      call.mayDoubt ||= body.attempt > 1;
-      break;
-    case 'forward.fail':
-      call.mayDoubt ||= body.why === 'timeout';
-      break;
-    default:
-      call.mayDoubt ||= body.type === 'invoke.suspected';
-  }
+function noteOfRun(run: Run | undefined, event: TraceEvent, body: AnyBody): void {
+  if (run === undefined) return;
+  const { causes, hasCalled } = run;
+  if (body.type === 'call.start') run.hasCalled ||= body.onlyReads !== true;
+  if (body.type === 'commit.unknown') causes.add('commit');
+  // The function of a record may have had an effect, however it ends.
+  if (body.type === 'record.start' || (body.type === 'call.end' && body.outcome !== 'ok')) causes.add('thrown').add('interrupted');
+  if (!hasCalled) return;
+  const isStopped = body.type === 'invoke.end' && (body.outcome === 'ended' || body.codeRuns === true);
+  if (isStopped || (body.type === 'invoke.start' && body.tries > 1)) causes.add('interrupted').interruption ??= event;
+  // Code that returns has not rejected the call, so a failure after that is like one of its commit.
+  if ((body.type === 'program.end' && !body.threw) || (body.type === 'invoke.end' && !THROWN.has(body.outcome))) causes.add('interrupted');
 }
 
 export const doubtHasACause: Invariant<AnyBody> = {
   id: 'doubt-has-a-cause',
   statement:
-    'A call that is interrupted after it has called another actor is indeterminate. One that its actor rejects at the first attempt is not.',
+    'A call that is interrupted after it has called another actor is indeterminate, and the reason that an indeterminate error names has happened.',
   kind: 'always',
   eventTypes: [
     'client.invoke',
-    'client.attempt',
     'client.answer',
     'forward.fail',
     'activate.load',
-    'activate.done',
+    'request.duplicate',
     'request.answer',
     'invoke.start',
     'invoke.end',
     'invoke.suspected',
-    'operation.interrupt',
-    'operation.stall',
+    'commit.unknown',
     'call.start',
     'call.end',
     'program.send',

@@ -1,6 +1,9 @@
 /** Events of clients: their calls to a Kelpie cluster, and the operations of a scenario. */
 import type { NodeId, TraceValue } from '../../core/ports.js';
 import type { Sentences } from '../../core/trace.js';
+import type { Doubt } from './doubt.js';
+
+export type ClientDoubt = Extract<Doubt, 'unanswered' | 'reported'>;
 
 /** Emitted by a client of the cluster. */
 export type ClientEvent =
@@ -18,6 +21,8 @@ export type ClientEvent =
       readonly request: string;
       readonly outcome: 'ok' | 'error' | 'unknown';
       readonly code: string | null;
+      /** For `unknown`: an attempt had no response, or a node has reported an indeterminate error. */
+      readonly doubt?: ClientDoubt;
     };
 
 export const CLIENT_SENTENCES: Sentences<ClientEvent> = {
