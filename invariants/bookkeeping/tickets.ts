@@ -1,6 +1,6 @@
-/** What checks remember of a call, by the ticket that its mailbox has given it. `kelpie-events.ts` explains tickets. */
+/** What checks remember of a call, by its ticket. `kelpie-events.ts` explains tickets. */
 import type { TraceEvent } from '../../src/core/trace.js';
-import { bodyOf } from '../../src/kelpie/events/kelpie-events.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { localKey } from './event-keys.js';
 import { PerProcess } from './processes.js';
 
@@ -22,6 +22,37 @@ export class ByTicket<State> {
   get(event: TraceEvent): State | undefined {
     const ticket = ticketOf(event);
     return ticket === undefined ? undefined : this.#states.of(event).get(ticket);
+  }
+}
+
+type Happened<Type> = Extract<EventBody, { readonly type: Type }> & { readonly event: TraceEvent };
+
+export interface AcceptedCall extends Happened<'request.accept'> {
+  readonly failedForwards: Happened<'forward.fail'>[];
+}
+
+export const ACCEPTED_TYPES = ['request.accept', 'forward.fail', 'request.answer'] as const;
+
+/** The calls that each process has accepted and not answered. It knows none without a ticket. */
+export class AcceptedCalls {
+  readonly #open = new PerProcess(() => new Map<number, AcceptedCall>());
+
+  /** Returns the call that an event of `ACCEPTED_TYPES` is about. */
+  observe(event: TraceEvent): AcceptedCall | undefined {
+    const body = bodyOf(event);
+    const ticket = ticketOf(event);
+    if (ticket === undefined) return undefined;
+    const open = this.#open.of(event);
+    if (body.type === 'request.accept') open.set(ticket, { ...body, event, failedForwards: [] });
+    const call = open.get(ticket);
+    if (body.type === 'forward.fail') call?.failedForwards.push({ ...body, event });
+    if (body.type === 'request.answer') open.delete(ticket);
+    return call;
+  }
+
+  /** Those of the process that emits this event, the oldest first. */
+  openAt(event: TraceEvent): AcceptedCall[] {
+    return [...this.#open.of(event).values()];
   }
 }
 

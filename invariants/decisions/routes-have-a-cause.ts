@@ -6,7 +6,8 @@ import { type Checker, type Invariant, violationAt, type ViolationDetails } from
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { limits } from '../../src/kelpie/tuning.js';
-import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
+import { localKey } from '../bookkeeping/event-keys.js';
+import { ACCEPTED_TYPES, AcceptedCalls } from '../bookkeeping/tickets.js';
 import { isCurrent } from '../bookkeeping/members.js';
 
 type Of<Type> = Extract<EventBody, { readonly type: Type }>;
@@ -21,8 +22,7 @@ class RoutesHaveACauseChecker implements Checker {
   readonly #views = new Map<string, Of<'primary.view'>>();
   /** By process and node: the view from which it has learned that a registration of that node has ended. */
   readonly #ends = new Map<string, TraceEvent>();
-  /** The copies of a request that a process has accepted, their failed forwards, and the last such event. */
-  readonly #calls = new Map<string, { copies: number; failures: number; failed?: number }>();
+  readonly #calls = new AcceptedCalls();
 
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = bodyOf(event);
@@ -36,18 +36,8 @@ class RoutesHaveACauseChecker implements Checker {
         return this.#adopt(event, body);
       case 'forward':
         return this.#forward(event, body);
-      case 'request.accept':
-        getOrInsert(this.#calls, localKey(event, body.request), () => ({ copies: 0, failures: 0 })).copies++;
-        return undefined;
-      case 'forward.fail':
-        return body.why === 'no-type' ? undefined : this.#failed(event, body.request);
-      case 'request.answer': {
-        const call = body.outcome === 'node-unavailable' ? this.#calls.get(localKey(event, body.request)) : undefined;
-        if (call?.failed !== event.index - 1 || call.failures >= limits.FORWARDS_MAX) return undefined;
-        return violationAt(event, triesOf(event, body.request), `it gives up after ${call.failures}`, undefined, [call.failed]);
-      }
       default:
-        return undefined;
+        return this.#countForwards(event, body);
     }
   }
 
@@ -73,25 +63,25 @@ class RoutesHaveACauseChecker implements Checker {
     }
   }
 
-  #failed(event: TraceEvent, request: string): ViolationDetails | undefined {
-    const call = this.#calls.get(localKey(event, request));
-    if (call === undefined) return undefined;
-    call.failed = event.index;
-    call.failures++;
+  #countForwards(event: TraceEvent, body: EventBody): ViolationDetails | undefined {
+    const call = this.#calls.observe(event);
+    const failed = call?.failedForwards.filter(({ why }) => why !== 'no-type') ?? [];
+    const last = failed.at(-1)?.event.index;
+    if (call === undefined || last === undefined) return undefined;
     this.comparisons++;
-    if (call.failures <= limits.FORWARDS_MAX * call.copies) return undefined;
-    return violationAt(event, triesOf(event, request), `${call.failures} have failed`);
+    const expected = `${event.node} tries ${limits.FORWARDS_MAX} forwards for each copy of ${call.request}`;
+    if (failed.length > limits.FORWARDS_MAX) return violationAt(event, expected, `${failed.length} have failed`);
+    const givesUp = body.type === 'request.answer' && body.outcome === 'node-unavailable' && last === event.index - 1;
+    if (!givesUp || failed.length === limits.FORWARDS_MAX) return undefined;
+    return violationAt(event, expected, `it gives up after ${failed.length}`, undefined, [last]);
   }
 }
-
-const triesOf = ({ node }: TraceEvent, request: string): string =>
-  `${node} tries ${limits.FORWARDS_MAX} forwards for each copy of ${request}`;
 
 export const routesHaveACause: Invariant<EventBody> = {
   id: 'routes-have-a-cause',
   statement:
     'A node places no actor that it knows to have an owner, gives up its routes to a member that has ended, and tries as many forwards as its limit says.',
   kind: 'always',
-  eventTypes: ['claim.lost', 'migrate.redirect', 'primary.view', 'forward', 'forward.fail', 'request.accept', 'request.answer'],
+  eventTypes: ['claim.lost', 'migrate.redirect', 'primary.view', 'forward', ...ACCEPTED_TYPES],
   start: () => new RoutesHaveACauseChecker(),
 };

@@ -6,7 +6,8 @@ import { bodyOf, type CollectionSize, type EventBody } from '../../src/kelpie/ev
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { incarnationOf } from '../bookkeeping/event-keys.js';
-import { endsProcess, PerProcess } from '../bookkeeping/processes.js';
+import { endsProcess } from '../bookkeeping/processes.js';
+import { type AcceptedCall, AcceptedCalls } from '../bookkeeping/tickets.js';
 import { Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
 import { type CountingInvariant, violationAt } from '../../src/core/invariant.js';
 
@@ -29,7 +30,7 @@ interface Excess {
   /** Each report has come while the node served a call, as it may for ever with reminders that repeat. */
   readonly isBusy: boolean;
   /** The calls of the first report that still have no answer. */
-  readonly oldCalls: readonly string[];
+  readonly oldCalls: readonly AcceptedCall[];
   /** The node has reported only once, so its work may have been about to end. */
   readonly isFirst: boolean;
   /** Collections that were above their base line in every report of the node. */
@@ -56,8 +57,7 @@ export const memoryReturns: CountingInvariant<EventBody> = {
     let workUntil: Micros = 0;
     const excesses = new Map<string, Excess>();
     const answeredAt = new Map<NodeId, Micros>();
-    /** Those that have no answer yet. */
-    const calls = new PerProcess(() => new Set<string>());
+    const calls = new AcceptedCalls();
     const nodes = new Set<NodeId>();
     const truth = new Truth();
     const gone = (): number => [...nodes].filter((node) => truth.stateOf(node) === 'down').length;
@@ -69,13 +69,11 @@ export const memoryReturns: CountingInvariant<EventBody> = {
       observe(event): undefined {
         const body = bodyOf(event);
         truth.observe(event);
+        calls.observe(event);
         if (body.type === 'boot') processes += 1;
         else if (body.type === 'node.settings') nodes.add(event.node);
         else if (body.type === 'database') answeredAt.set(event.node, event.at);
-        else if (body.type === 'request.accept') {
-          actors.add(body.actor);
-          calls.of(event).add(body.request);
-        } else if (body.type === 'request.answer') calls.of(event).delete(body.request);
+        else if (body.type === 'request.accept') actors.add(body.actor);
         else if (body.type === 'message.step') workUntil = body.how === 'new' ? event.at + STEP_MICROS : workUntil;
         else if (body.type === 'operation.interrupt') workUntil = Math.max(workUntil, event.at + body.pauseMicros + STEP_MICROS);
         else if (body.type === 'node.sizes') {
@@ -83,9 +81,9 @@ export const memoryReturns: CountingInvariant<EventBody> = {
           const before = last?.collections ?? body.collections;
           const collections = body.collections.filter((one) => one.entries > baseLine(one) && before.some(({ name }) => name === one.name));
           const isCutOff = event.at - (answeredAt.get(event.node) ?? event.at) > SILENCE_MICROS;
-          const open = calls.of(event);
-          const isBusy = open.size > 0 && last?.isBusy !== false;
-          const oldCalls = last?.oldCalls.filter((request) => open.has(request)) ?? [...open];
+          const open = calls.openAt(event);
+          const isBusy = open.length > 0 && last?.isBusy !== false;
+          const oldCalls = last?.oldCalls.filter((call) => open.includes(call)) ?? open;
           excesses.set(incarnationOf(event), { event, isCutOff, isBusy, oldCalls, isFirst: last === undefined, collections });
         } else if (endsProcess(event)) {
           const excess = excesses.get(incarnationOf(event));

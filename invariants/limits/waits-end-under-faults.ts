@@ -9,6 +9,7 @@ import { type Bound, NodeSettings } from '../bookkeeping/node-settings.js';
 import { PerProcess } from '../bookkeeping/processes.js';
 import type { Checker, Invariant, ViolationDetails } from '../../src/core/invariant.js';
 import { ATTEMPT_MICROS_DEFAULT, BUGGIFY_MOMENT_MICROS, PEER_PAUSE, RETRY_PAUSE } from '../../src/kelpie/tuning.js';
+import { AcceptedCalls } from '../bookkeeping/tickets.js';
 import { Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
 
 /** The longest pause of the database's client after a conflict. */
@@ -22,6 +23,7 @@ const TRANSACTION: Bound = { setting: 'storeMicros', plus: BUGGIFY_MOMENT_MICROS
 class WaitsEndUnderFaultsChecker implements Checker {
   readonly #nodes = new NodeSettings();
   readonly #begun = new PerProcess(() => new Map<string, TraceEvent>());
+  readonly #calls = new AcceptedCalls();
   readonly #truth = new Truth();
   /** The latest attempt of each client at each request. */
   readonly #attempts = new Map<string, { readonly event: TraceEvent; readonly to: string }>();
@@ -49,13 +51,16 @@ class WaitsEndUnderFaultsChecker implements Checker {
       }
       case 'request.accept':
         this.#accepted.add(`${event.node} ${body.request}`);
-        return void begun.set(`call ${body.request}`, event);
+        return void this.#calls.observe(event);
       case 'request.answer': {
-        const accepted = begun.get(`call ${body.request}`);
+        const accepted = this.#calls.observe(event)?.event;
         const excused = Math.max(begun.get(`unknown ${body.actor}`)?.at ?? -1, this.#truth.latest('commit/late', event.node)?.at ?? -1);
         if (accepted === undefined || excused >= accepted.at) return undefined;
         const plus = TRANSACTIONS_AFTER_DEADLINE * nodes.of(event, 'storeMicros');
-        return this.#atMost(event, `call ${body.request}`, 'leaves a call without a response', { setting: 'invocationMicros', plus });
+        return nodes.atMost(this.#truth.punctualSince(accepted), event, 'leaves a call without a response', {
+          setting: 'invocationMicros',
+          plus,
+        });
       }
       case 'claim.commit':
         return void begun.set(`load ${body.actor} ${body.token}`, event);

@@ -1,7 +1,7 @@
 /** What the settings of calls and activations promise. */
 import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { PerProcess } from '../bookkeeping/processes.js';
+import { AcceptedCalls, ByTicket } from '../bookkeeping/tickets.js';
 import { localKey } from '../bookkeeping/event-keys.js';
 import { count, type Rule, span } from '../tables/bounds.js';
 import type { Facts, On } from '../tables/row.js';
@@ -9,7 +9,6 @@ import { COUNTS, QUEUES, type Promises, TIMEOUTS, WAITS, RETIRED } from './promi
 
 interface Call {
   readonly actor: string;
-  readonly request: string;
   readonly depth?: number | undefined;
 }
 
@@ -18,21 +17,12 @@ function ofOpenCalls(
   at: 'request.accept' | 'request.refuse',
   counted: (open: readonly Call[], call: Call, event: TraceEvent) => number | undefined,
 ): On<number | undefined> {
-  const processes = new PerProcess((): Call[] => []);
-  const openOf = (event: TraceEvent): Call[] => processes.of(event);
+  const calls = new AcceptedCalls();
   return {
-    'request.accept'(call, event) {
-      openOf(event).push(call);
-      return at === 'request.accept' ? counted(openOf(event), call, event) : undefined;
-    },
+    'request.accept': (call, event) => (calls.observe(event) && at === call.type ? counted(calls.openAt(event), call, event) : undefined),
     'request.refuse': (call, event) =>
-      at === 'request.refuse' && call.code === 'overloaded' ? counted(openOf(event), call, event) : undefined,
-    'request.answer'(call, event) {
-      const open = openOf(event);
-      const index = open.findIndex(({ actor, request }) => request === call.request && actor === call.actor);
-      if (index >= 0) open.splice(index, 1);
-      return undefined;
-    },
+      at === call.type && call.code === 'overloaded' ? counted(calls.openAt(event), call, event) : undefined,
+    'request.answer': (_, event) => void calls.observe(event),
   };
 }
 
@@ -112,26 +102,20 @@ const forwardsWait: Rule = {
   what: 'waits for a silent node',
   unit: 'time',
   start({ settings, truth }, setting) {
-    /** Several copies of a request may be on their way, so this has the one that may be given up first. */
-    const earliest = new Map<string, { readonly event: TraceEvent; readonly value: Micros }>();
+    const forwards = new ByTicket<{ readonly event: TraceEvent; readonly value: Micros }>();
     /** A node that says that it has ended is not silent. */
     const departures = new Map<string, Micros>();
     /** Nor is one whose replacement responds in its name, which it does even before it registers. */
     const replaced = new Set<string>();
     return {
       on: {
-        forward({ request, to, leftMicros = Number.POSITIVE_INFINITY }, event) {
-          const value = Math.min(leftMicros, settings.of(event, setting));
-          const other = earliest.get(localKey(event, request, to));
-          if (other === undefined || event.at + value < other.event.at + other.value)
-            earliest.set(localKey(event, request, to), { event, value });
-          return undefined;
-        },
+        forward: ({ leftMicros = Number.POSITIVE_INFINITY }, event) =>
+          void forwards.set(event, { event, value: Math.min(leftMicros, settings.of(event, setting)) }),
         'node.hear-stop': ({ member }, event) => void departures.set(localKey(event, member), event.at),
         'probe.replaces': ({ name }) => void replaced.add(name),
-        'forward.fail'({ request, to, why }, event) {
+        'forward.fail'({ to, why }, event) {
           if (replaced.has(to) || departures.get(localKey(event, to)) === event.at) return undefined;
-          const first = earliest.get(localKey(event, request, to));
+          const first = forwards.get(event);
           // A node that has restarted says so at once, and the sender reports that as a timeout. So does a sender that stops.
           if (first === undefined || why !== 'timeout' || truth.lastChangeOf(to)?.incarnation !== 1 || truth.isStopping(event.node))
             return undefined;

@@ -39,6 +39,7 @@ async function route(deliveries, { call = {}, cached, active = false, closed = f
       rpc: { request: (to, _, body, micros, patience) => new Promise((settle) => sent.push({ to, body, micros, patience, settle })) },
     },
     { actor, request: 'r', operation: 'add', payload: null, chain: [], hops: 0, deadlineMicros: 1_500, mayRepeat: false, ...call },
+    1,
     (answer) => answers.push(answer),
   );
   void routed.run();
@@ -60,7 +61,7 @@ test.each([
   ['of an active actor on a stopping node', [served], { closed: true, active: true }, 'ok', 1],
   ['after its last hop', [at('n2')], { call: { hops: 2 } }, 'not-owner', 1],
   ['whose actor ends again and again', [AGAIN], {}, 'actor-deactivated', 20],
-  ['whose ended code had called others', [{ ...AGAIN, called: true }, AGAIN], {}, 'actor-deactivated?', 20],
+  ['whose ended code had called others', [{ ...AGAIN, doubt: 'interrupted' }, AGAIN], {}, 'actor-deactivated?', 20],
   ['that another node has forwarded, with a cached owner,', [served], { cached: 'n2', call: { hops: 1 } }, 'ok', 1],
   ['of an active actor with a cached owner', [served], { cached: 'n2', active: true }, 'ok', 1],
 ])('a call %s ends on this node', async (_, deliveries, options, outcome, times) => {
@@ -71,7 +72,7 @@ test.each([
 test.each([
   [AGAIN, false],
   [{ ...AGAIN, started: true }, true],
-  [{ ...AGAIN, called: true }, true],
+  [{ ...AGAIN, doubt: 'interrupted' }, true],
 ])('after %j a call may be a repetition: %s', async (first, mayRepeat) => {
   const { delivered, outcomes } = await route([first, served]);
   expect([delivered[1].mayRepeat, outcomes()]).toEqual([mayRepeat, ['ok']]);
