@@ -319,10 +319,18 @@ const SUBJECTS: Readonly<Record<string, Subject>> = {
         const cloud = sim.host('aws', library.aws(options));
         await cloud.listening();
         await fetch('http://aws/', { method: 'POST', body: new URLSearchParams({ Action: 'Publish', TopicArn: 'news', Message: 'a' }) });
-        return [cloud.topicArn('news'), cloud.objects('files'), cloud.messages('jobs').length, cloud.published('news').length];
+        const reads = [() => cloud.objects('files'), () => cloud.messages('more'), () => cloud.published('more')];
+        const found = await Promise.allSettled(reads.map((read) => Promise.try<unknown, []>(read)));
+        return [cloud.topicArn('news'), cloud.messages('jobs').length, found.map(({ status }) => status)];
       }),
-    base: { buckets: ['files'], queues: ['jobs'], topics: ['news'] },
-    changes: { buckets: [], queues: [], topics: [], subscriptions: [{ topic: 'news', queue: 'jobs' }], region: 'eu-west-1' },
+    base: { queues: ['jobs'], topics: ['news'] },
+    changes: {
+      buckets: ['files'],
+      queues: ['jobs', 'more'],
+      topics: ['news', 'more'],
+      subscriptions: [{ topic: 'news', queue: 'jobs' }],
+      region: 'eu-west-1',
+    },
   },
   draw: {
     observe: (options) => draw(1, plain, options),
