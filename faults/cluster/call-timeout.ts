@@ -1,10 +1,10 @@
 /** Only replies are lost: the call has taken effect, and its caller waits in vain. */
-import { judging } from '../../src/core/fault.js';
+import { judgingPackets } from '../../src/core/fault.js';
 import { happens, parameters, rate, servers } from '../parameters.js';
 
 const TOPICS: ReadonlySet<string | undefined> = new Set(['reply']);
 
-export const callTimeout = judging('packet', {
+export const callTimeout = judgingPackets('send', {
   id: 'cluster/call-timeout',
   summary: 'Replies of some servers are lost, but not their requests',
   needs: ['network', 'cluster'],
@@ -12,7 +12,7 @@ export const callTimeout = judging('packet', {
   core: false,
   ...parameters({ nodes: servers(), rate: rate(300, 1000) }),
   judge(packet, params, random) {
-    if (packet.phase !== 'send' || !TOPICS.has(packet.topic) || !params.nodes.includes(packet.from)) return undefined;
+    if (!TOPICS.has(packet.topic) || !params.nodes.includes(packet.from)) return undefined;
     return happens(params.rate, random) ? { kind: 'drop' } : undefined;
   },
 });

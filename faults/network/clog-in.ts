@@ -1,8 +1,8 @@
 /** Messages to the chosen servers wait and arrive together when the episode ends. Messages from these servers get through. */
-import { judging } from '../../src/core/fault.js';
+import { judgingPackets } from '../../src/core/fault.js';
 import { nodesOrRole, resolveTarget, parameters, servers } from '../parameters.js';
 
-export const clogIn = judging('packet', {
+export const clogIn = judgingPackets('arrive', {
   id: 'network/clog-in',
   summary: 'Messages to some servers wait until the episode ends',
   needs: ['network'],
@@ -10,5 +10,5 @@ export const clogIn = judging('packet', {
   core: true,
   ...parameters({ nodes: servers(), aim: nodesOrRole }),
   target: resolveTarget,
-  judge: (packet, params) => (packet.phase === 'arrive' && params.nodes.includes(packet.to) ? { kind: 'hold' } : undefined),
+  judge: (packet, params) => (params.nodes.includes(packet.to) ? { kind: 'hold' } : undefined),
 });

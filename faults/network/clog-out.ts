@@ -1,8 +1,8 @@
 /** Messages from the chosen servers wait and leave together when the episode ends. Messages to these servers get through. */
-import { judging } from '../../src/core/fault.js';
+import { judgingPackets } from '../../src/core/fault.js';
 import { nodesOrRole, resolveTarget, parameters, servers } from '../parameters.js';
 
-export const clogOut = judging('packet', {
+export const clogOut = judgingPackets('send', {
   id: 'network/clog-out',
   summary: 'Messages from some servers wait until the episode ends',
   needs: ['network'],
@@ -10,5 +10,5 @@ export const clogOut = judging('packet', {
   core: true,
   ...parameters({ nodes: servers(), aim: nodesOrRole }),
   target: resolveTarget,
-  judge: (packet, params) => (packet.phase === 'send' && params.nodes.includes(packet.from) ? { kind: 'hold' } : undefined),
+  judge: (packet, params) => (params.nodes.includes(packet.from) ? { kind: 'hold' } : undefined),
 });

@@ -1,8 +1,8 @@
 /** Bits flip in transit. The checksum of the frame must detect it, so that a damaged message counts as lost. */
-import { judging } from '../../src/core/fault.js';
+import { judgingPackets } from '../../src/core/fault.js';
 import { addresses, amount, happens, parameters, rate, touches } from '../parameters.js';
 
-export const corrupt = judging('packet', {
+export const corrupt = judgingPackets('send', {
   id: 'network/corrupt',
   summary: 'Bits of messages flip (not on TCP)',
   needs: ['network'],
@@ -11,7 +11,7 @@ export const corrupt = judging('packet', {
   core: true,
   ...parameters({ rate: rate(20, 600), among: addresses(), bitFlips: amount(1, 64) }),
   judge(packet, params, random) {
-    if (packet.phase !== 'send' || packet.carrier !== 'datagram' || params.bitFlips === 0) return undefined;
+    if (packet.carrier !== 'datagram' || params.bitFlips === 0) return undefined;
     if (!touches(packet, params.among) || !happens(params.rate, random)) return undefined;
     return { kind: 'corrupt', bitFlips: params.bitFlips };
   },

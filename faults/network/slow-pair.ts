@@ -1,6 +1,6 @@
 /** Messages from one address to one other are slow, as over a bad cable. All other messages are unaffected. */
 import type { NodeId } from '../../src/core/ports.js';
-import { judging } from '../../src/core/fault.js';
+import { judgingPackets } from '../../src/core/fault.js';
 import { amount, checkNames, allAddresses, type Field, LONG_EPISODE, parameters } from '../parameters.js';
 
 const pair: Field<readonly NodeId[]> = {
@@ -14,7 +14,7 @@ const pair: Field<readonly NodeId[]> = {
     Array.isArray(value) && value.length === 2 && checkNames(value, 2) === undefined ? undefined : 'a list [from, to] of two addresses',
 };
 
-export const slowPair = judging('packet', {
+export const slowPair = judgingPackets('send', {
   id: 'network/slow-pair',
   summary: 'Messages from one address to one other address are slow',
   needs: ['network'],
@@ -22,7 +22,7 @@ export const slowPair = judging('packet', {
   core: true,
   ...parameters({ pair, micros: amount(1_000, 5_000_000) }, LONG_EPISODE),
   judge(packet, params) {
-    if (packet.phase !== 'send' || params.micros === 0) return undefined;
+    if (params.micros === 0) return undefined;
     const [from, to] = params.pair;
     return packet.from === from && packet.to === to ? { kind: 'delay', micros: params.micros } : undefined;
   },

@@ -3,7 +3,7 @@
  * many different partial outages, which finds bugs that plain partitions do not.
  */
 import type { NodeId } from '../../src/core/ports.js';
-import { judging } from '../../src/core/fault.js';
+import { judgingPackets } from '../../src/core/fault.js';
 import { checkNames, allAddresses, type Field, fewer, inOrder, parameters } from '../parameters.js';
 
 type Orders = { readonly clog: readonly NodeId[]; readonly free: readonly NodeId[] };
@@ -26,7 +26,7 @@ const orders: Field<Orders> = {
   },
 };
 
-export const swizzleClog = judging('packet', {
+export const swizzleClog = judgingPackets('arrive', {
   id: 'network/swizzle-clog',
   summary: 'Half of all addresses are clogged one by one and released in another order',
   needs: ['network'],
@@ -34,7 +34,6 @@ export const swizzleClog = judging('packet', {
   core: true,
   ...parameters({ orders }),
   judge(packet, { orders: { clog, free }, durationMicros }, _random, elapsedMicros) {
-    if (packet.phase !== 'arrive') return undefined;
     const stepMicros = Math.floor(durationMicros / (2 * clog.length));
     const waitOf = (address: NodeId): number => {
       const at = clog.indexOf(address);

@@ -1,8 +1,8 @@
 /** The links of the chosen addresses have little bandwidth. Messages queue, and large ones delay small ones. */
-import { judging } from '../../src/core/fault.js';
+import { judgingPackets } from '../../src/core/fault.js';
 import { addresses, parameters, setting, touches } from '../parameters.js';
 
-export const throttle = judging('packet', {
+export const throttle = judgingPackets('send', {
   id: 'network/throttle',
   summary: 'Links of some addresses carry few bytes a second',
   needs: ['network'],
@@ -10,7 +10,7 @@ export const throttle = judging('packet', {
   core: true,
   ...parameters({ among: addresses(), bytesPerSecond: setting(500, 200_000) }),
   judge(packet, params) {
-    if (packet.phase !== 'send' || packet.from === packet.to || !touches(packet, params.among)) return undefined;
+    if (packet.from === packet.to || !touches(packet, params.among)) return undefined;
     return { kind: 'throttle', bytesPerSecond: params.bytesPerSecond };
   },
 });

@@ -2,10 +2,10 @@
  * A whole machine stands still, as in the migration of a virtual machine. Unlike `schedule/pause` it also holds back what the process is
  * sending, so it can come between a check and the message that relies on it. Seeds do not draw it: it is what happens to a host at a step.
  */
-import { judging } from '../../src/core/fault.js';
+import { judgingPackets } from '../../src/core/fault.js';
 import { downMax, parameters, servers } from '../parameters.js';
 
-export const machineFreeze = judging('packet', {
+export const machineFreeze = judgingPackets('send', {
   id: 'schedule/freeze',
   summary: 'Servers and their outgoing messages are paused (scripted cases only)',
   needs: ['process', 'schedule'],
@@ -14,7 +14,7 @@ export const machineFreeze = judging('packet', {
   scripted: true,
   allowed: (budget) => budget.downMax > 0,
   ...parameters({ nodes: servers(downMax) }),
-  judge: ({ phase, from }, { nodes }) => (phase === 'send' && nodes.includes(from) ? { kind: 'hold' } : undefined),
+  judge: ({ from }, { nodes }) => (nodes.includes(from) ? { kind: 'hold' } : undefined),
   strike(world, { nodes }) {
     const paused = nodes.filter((node) => world.pause(node));
     return () => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ProgramEvent } from '../../core/ports.js';
 import type { FaultDraw } from '../../core/run.js';
-import type { RunnableFault } from '../../core/fault.js';
+import { judgingPackets, type RunnableFault } from '../../core/fault.js';
 import { FaultPlan } from './fault-plan.js';
 import type { SharedWorld } from './shared-world.js';
 import { Kernel } from '../kernel/kernel.js';
@@ -84,6 +84,28 @@ describe('fault plan', () => {
     plan.begin(WORLD);
     await kernel.run();
     expect([given, events.at(-1).details]).toEqual([{ ...verdict, ...added }, details]);
+  });
+
+  it('wants packets only in the phases in which an active fault judges them', async () => {
+    const kernel = newKernel();
+    const sends = judgingPackets('send', { id: 'test/sends', judge: dropAll.judge });
+    const arrivals = judgingPackets('arrive', { id: 'test/arrivals', judge: dropAll.judge });
+    const copy = { ...sends, id: 'test/copy', judge: dropAll.judge };
+    const draws = [draw(sends.id, 100, 100), draw(arrivals.id, 150, 100), draw(copy.id, 300, 50)];
+    const plan = new FaultPlan(kernel, draws, [sends, arrivals, copy]);
+    const wanted = [];
+    const judged = [];
+    const phases = ['send', 'arrive'] as const;
+    for (const at of [90, 120, 170, 220, 270, 320]) {
+      kernel.after(at, undefined, 'ask', () => {
+        wanted.push(phases.filter((phase) => plan.wantsPackets(phase)).join());
+        judged.push(phases.filter((phase) => plan.ask({ ...packet(1), phase }) !== undefined).join());
+      });
+    }
+    plan.begin(WORLD);
+    await kernel.run();
+    expect(wanted).toEqual(['', 'send', 'send,arrive', 'arrive', '', 'send,arrive']);
+    expect(judged).toEqual(wanted);
   });
 
   it('lets a fault judge only during its episode, and counts its verdicts', async () => {
