@@ -13,5 +13,6 @@ export function listenForIo(listener: IoListener): () => void {
 }
 
 export const callsIo: IoListener = (node, operation, target) => {
+  if (listeners.size === 0) return;
   for (const listener of listeners) listener(node, operation, target);
 };
