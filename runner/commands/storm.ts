@@ -1,6 +1,7 @@
 /** `storm`: runs many seeds on worker threads and groups their failures. */
 import { EXIT } from '../../src/core/run.js';
 import { exitCodeOf } from '../campaigns/storm/tally.js';
+import { FOR_STORMS } from '../runs/engine-flags.js';
 import { WatchedPool } from '../runs/watched-pool.js';
 import type { Command } from './command.js';
 import { interruptible } from '../signals/interrupt.js';
@@ -41,7 +42,7 @@ async function storm(args: StormArguments, signal: AbortSignal): Promise<number>
 
 /** The seeds and all reruns share their threads. */
 async function runAndExamine(begun: Begun): Promise<Examined> {
-  const pool = new WatchedPool({ workers: begun.workers, signal: begun.ends });
+  const pool = new WatchedPool({ workers: begun.workers, signal: begun.ends }, FOR_STORMS);
   try {
     const ran = await runSeeds(begun, pool);
     return await examineIfNeeded(ran, begun, pool);
