@@ -1,7 +1,7 @@
 /**
  * Runs a case a second time, in another process, after other seeds, in another time zone and locale, with forced garbage collection and
  * with the other way to drain microtasks. If the runs differ, the program depends on something outside the simulation, and the report shows
- * where.
+ * where. A storm repeats most runs in its own workers instead, which finds what depends on earlier runs, real time or real randomness.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import type { Case } from '../../../src/core/run.js';
@@ -10,6 +10,8 @@ import { discoveries } from '../../cases/discoveries.js';
 import { OPTIMISED_LATE, WITHOUT_CALL_COUNTS } from '../../../src/servers/postgres/engine/compiler-flags.js';
 import { BUSY_PROCESS_FLAGS } from '../../runs/engine-flags.js';
 import { CHECKS_PER_TIMEOUT, HANG_TIMEOUT_MS, LOADING_MS_MAX, WALL_FACTOR } from '../../runs/stall.js';
+import type { WatchedPool } from '../../runs/watched-pool.js';
+import type { RepeatOrder } from './repeat-worker.js';
 import {
   type DeterminismOutcome,
   HEARTBEAT,
@@ -34,6 +36,10 @@ export interface DeterminismCheckOptions {
 
 /** Invariants are checked in the second run only when the first one failed: a violation ends a run, and checking takes time. */
 const isJudged = ({ verdict }: Seen): boolean => verdict !== 'pass';
+
+const areEqual = (first: Seen, second: Seen): boolean => differenceOf(first, second) === undefined && first.verdict === second.verdict;
+
+const REPEAT_WORKER = new URL('repeat-worker.js', import.meta.url);
 
 /** Ctrl-C ends a second process that is still starting, possibly before this process sees the signal. That is no nondeterminism. */
 const OWN_SIGINT_WITHIN_MS = 1_000;
@@ -77,7 +83,7 @@ export class DeterminismCheck {
     return this.#inTurn(async () => {
       try {
         const there = await this.#other().ask(run, 'hash', isJudged(seen));
-        if (differenceOf(seen, there) === undefined && there.verdict === seen.verdict) return { kind: 'equal', traceHash: there.traceHash };
+        if (areEqual(seen, there)) return { kind: 'equal', traceHash: there.traceHash };
         return await this.#diagnose(run, seen, there);
       } catch (error) {
         if (!(error instanceof Lost)) throw error;
@@ -86,6 +92,19 @@ export class DeterminismCheck {
         return { kind: 'differs', signature: 'nondeterminism: no end in the second process', report };
       }
     });
+  }
+
+  /** Like `check`, for a run that has passed, in a thread of the pool. The second process takes over unless both runs are equal. */
+  async checkIn(pool: WatchedPool, run: Case, seen: Seen): Promise<DeterminismOutcome> {
+    const attempt = await pool.run<RepeatOrder, Seen | undefined>(REPEAT_WORKER, { run, catalogueUrl: this.#options.catalogueUrl.href });
+    const again = attempt.kind === 'answered' ? attempt.answer : undefined;
+    if (again !== undefined && areEqual(seen, again)) return { kind: 'equal', traceHash: again.traceHash };
+    const outcome = await this.check(run, seen);
+    if (again === undefined || outcome.kind === 'differs') return outcome;
+    const difference = differenceOf(seen, again) ?? `verdict ${seen.verdict}, then ${again.verdict}`;
+    const report = `the same case gave another run in a worker, after other seeds: ${difference}
+A second process gave the first run again. Look for state that one run leaves behind for the next.`;
+    return { kind: 'differs', signature: 'nondeterminism: differs after other seeds', report };
   }
 
   /** Ends the other process; the next check forks a new one. */

@@ -1,6 +1,6 @@
 /**
  * Contract of this folder: a determinism check repeats a run in a second process, whose environment differs in everything but the case, and
- * says whether both runs were equal. The last three types are the messages between the two processes.
+ * says whether both runs were equal. A cheaper check repeats it in a worker of its storm. The last three types are the messages between the two processes.
  */
 import type { Discoveries } from '../../cases/discoveries.js';
 import type { Case, Run, Verdict } from '../../../src/core/run.js';

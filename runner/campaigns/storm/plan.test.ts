@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { seedAfter } from '../../cases/seed.js';
-import { isSampled, type Plan, runAt, runsOf, spreadOf, wholePosition } from './plan.js';
+import { isSampled, type Plan, runAt, runsOf, spreadOf, usesSecondProcess, wholePosition } from './plan.js';
 import { signatureOf } from '../../runs/signature.js';
 
 const plan: Plan = { scenarios: ['a', 'b'], profile: 'swarm', bug: null, from: 10, seeds: 7, shard: { index: 1, of: 1 } };
@@ -19,6 +19,16 @@ test.each([{}, { spread: [40, 40] }])('a sample has its share of each scenario: 
   const both = { ...plan, seeds: 40, ...more };
   const sampled = all(both).filter((_, position) => isSampled(both, position, 20));
   expect(sampled.map(({ scenario }) => scenario)).toEqual(['a', 'b', 'a', 'b']);
+});
+
+test('the second process has the first five checks of each scenario, then one in five, and all if every run is checked', () => {
+  const long = { ...plan, from: 0, seeds: 300 };
+  const seedsThere = (oneIn: number) =>
+    all(long)
+      .filter(({ scenario }, position) => scenario === 'b' && isSampled(long, position, oneIn) && usesSecondProcess(long, position, oneIn))
+      .map(({ seed }) => seed);
+  expect(seedsThere(20)).toEqual([1, 21, 41, 61, 81, 101, 201]);
+  expect(seedsThere(1)).toHaveLength(300);
 });
 
 test('runs are divided by weight, and every scenario gets one', () => {

@@ -119,6 +119,19 @@ export function isSampled(plan: Plan, position: number, oneIn: number): boolean 
   return nth % oneIn === plan.scenarios.indexOf(scenario) % oneIn;
 }
 
+/** So many checks of each scenario run in the second process, and then one in as many. A short storm so has all of them there. */
+const CHECKS_PER_SECOND_PROCESS = 5;
+
+/**
+ * Whether the determinism check of this sampled run uses the second process. Its cold code and forced collections cost several times as much
+ * as a repeat in a worker, but only it has another time zone and locale. If every run is checked, all checks use it.
+ */
+export function usesSecondProcess(plan: Plan, position: number, oneIn: number): boolean {
+  const nth = plan.mix === undefined ? turnAt(plan, position).nth : position;
+  const check = Math.floor(nth / oneIn);
+  return oneIn === 1 || check < CHECKS_PER_SECOND_PROCESS || check % CHECKS_PER_SECOND_PROCESS === 0;
+}
+
 /** Whether each result has the scenario and the seed that the plan has at its position. */
 export const areOf = (
   plan: Plan,

@@ -14,7 +14,7 @@ export interface StormOptions extends WatchedPoolOptions {
   readonly pool?: WatchedPool;
   /** The wall time in which further runs may begin. To end those under way, abort the signal with `OutOfTime`. */
   readonly msLeft?: () => number;
-  /** Every n-th run of each scenario is repeated in another process, where it must do the same. Never when absent. */
+  /** Every n-th run of each scenario is repeated, in a worker or a second process, and must do the same. Never when absent. */
   readonly checkedOneIn?: number;
   /** TLC follows the runs through every spec that it can. Some specs of users need it even without this. */
   readonly tlc?: boolean;

@@ -89,6 +89,32 @@ describe('a storm over programs that fail', () => {
   });
 });
 
+describe('later determinism checks repeat their run in a worker', { tags: 'full' }, () => {
+  /** Of the runs 10 and 12. The first is checked in the second process, and the other in a worker. */
+  async function lateChecksOf(scenario: string, done = new Set<number>()): Promise<(string | null | undefined)[]> {
+    const results: SeedResult[] = [];
+    const catalogueUrl = new URL('../../fixtures/leaky-catalogue.js', import.meta.url);
+    await runStorm(
+      { scenarios: [scenario], profile: 'none', bug: null, from: 1, seeds: 13, shard: { index: 1, of: 1 } },
+      { catalogue: leaky, catalogueUrl, workers: 1, checkedOneIn: 2, done, onResults: (batch) => void results.push(...batch) },
+    );
+    return [10, 12].map((position) => results.find((result) => result.position === position)?.twin);
+  }
+
+  test('and pass an equal run', async () => {
+    expect(await lateChecksOf('tight')).toEqual(['', '']);
+  });
+
+  test('and fail a run that only that worker repeats differently', async () => {
+    expect(await lateChecksOf('changes-late')).toEqual(['', expect.stringContaining('another run in a worker, after other seeds')]);
+  });
+
+  test('and let the second process find where a run differs', async () => {
+    const earlier = new Set(Array(12).keys());
+    expect((await lateChecksOf('captured-clock', earlier))[1]).toContain('The first event that differs');
+  });
+});
+
 test('every n-th run is repeated in another process, and fails when it differs there', { tags: 'full' }, async () => {
   const results: SeedResult[] = [];
   const catalogueUrl = new URL('../../fixtures/leaky-catalogue.js', import.meta.url);
