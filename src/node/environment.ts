@@ -31,6 +31,7 @@ import { noteContext } from './net/tls/credentials.js';
 import { wrapSecurely } from './net/tls/secure-socket.js';
 import { simulateTls } from './net/tls/server.js';
 import { connectHttp2, connectHttp2Promised, createHttp2Server, isHttp2Server, performServerHandshake } from './http/http2.js';
+import { freeEndedProcesses } from './previous-run.js';
 import { type Program, runProgram } from './program.js';
 import { shownValue } from './shown-value.js';
 import { refusalOf, refuse } from './refusals.js';
@@ -108,7 +109,7 @@ class NodeProcess {
   }
 
   get #ownWeb(): OwnWeb {
-    this.#web ??= webFetch(this.process.names, this.isPinned ? 'pinned' : 'node');
+    this.#web ??= webFetch(this.process, this.isPinned ? 'pinned' : 'node');
     return this.#web;
   }
 
@@ -363,7 +364,10 @@ function dnsFunction(api: string): Provided | undefined {
 const processes = new Attached<RunningProcess, NodeProcess>();
 
 function ownOf(process: RunningProcess): NodeProcess {
-  const own = processes.get(process) ?? new NodeProcess(process);
+  const known = processes.get(process);
+  if (known !== undefined) return known;
+  freeEndedProcesses();
+  const own = new NodeProcess(process);
   processes.set(process, own);
   return own;
 }

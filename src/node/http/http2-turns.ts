@@ -9,7 +9,7 @@ import type { RunningProcess } from '../../core/environment.js';
 import { excuse } from '../../sim/guard/escapes.js';
 import { running, unguarded } from '../../sim/guard/gate.js';
 import { keyOf, override } from '../net/internals.js';
-import { afterRun } from '../previous-run.js';
+import { afterProcess } from '../previous-run.js';
 import { type InPlaceDrain, inPlaceDrain } from '../../sim/kernel/drain.js';
 
 const PING_BYTES = 8;
@@ -32,7 +32,7 @@ class Natives {
 
   constructor(process: RunningProcess) {
     this.#process = process;
-    afterRun(process.names, () => this.#free());
+    afterProcess(process, () => this.#free());
     process.turnsRealLoop((enter) => {
       this.enter = enter;
     }, stopWatching);
@@ -66,6 +66,7 @@ class Natives {
   /** A session and its streams keep each other, and the whole program, until they are destroyed. No code of the program may run for that. */
   #free(): void {
     this.#isOver = true;
+    for (const [id, owner] of owners) if (owner === this) owners.delete(id);
     const left = this.#objects.splice(0).map(({ kind, resource }) => ({ kind, native: resource.deref() }));
     for (const { native } of left)
       if (native !== undefined) Object.assign(native, { oncomplete: NOTHING, ondone: NOTHING, [keyOf('owner')]: GONE });

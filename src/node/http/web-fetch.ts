@@ -7,11 +7,12 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { compileFunction } from 'node:vm';
 import type { Callable } from '../../core/ambient.js';
+import type { RunningProcess } from '../../core/environment.js';
 import { DISPATCHER_KEYS } from '../../sim/guard/dispatchers.js';
 import { loading } from '../../sim/guard/gate.js';
 import { separateGlobal } from './separate-global.js';
 import { unchangedCheck } from '../process/built-ins.js';
-import { afterRun, beginRun } from '../previous-run.js';
+import { afterProcess, afterRun, beginRun } from '../previous-run.js';
 import { findRoot } from '../call-sites.js';
 import { sourceInNode } from '../node-sources.js';
 
@@ -94,7 +95,7 @@ const webAssembly = {
 };
 
 /**
- * Undici keeps little besides its agent, and evaluating it anew takes longer than a short run. So a copy serves again in a later run if these
+ * Undici keeps little besides its agent, and evaluating it anew takes longer than a short run. So a copy serves a later process if these
  * variables could be given their first values.
  */
 const RESETS: readonly (readonly [declaration: string, reset: string])[] = [
@@ -105,7 +106,7 @@ const RESETS: readonly (readonly [declaration: string, reset: string])[] = [
   ],
 ];
 /** Parsers of killed processes stay in the memory of a copy. */
-const RUNS_MAX = 1_000;
+const USES_MAX = 1_000;
 
 /** The source of undici as it is in this version of Node. */
 export function nodesSource(): string {
@@ -158,7 +159,7 @@ class Copy implements OwnWeb {
   readonly #resets: (() => void)[] = [];
   #canReset: boolean;
   readonly #isUnpatched: () => boolean;
-  #runs = 0;
+  #uses = 0;
 
   constructor({ evaluate, canReset }: Source) {
     const module = { exports: {} };
@@ -187,9 +188,14 @@ class Copy implements OwnWeb {
     }
   }
 
+  get isWornOut(): boolean {
+    return this.#uses >= USES_MAX;
+  }
+
   /** Makes the copy as good as new. Returns false if that is not possible. */
   reset(): boolean {
-    if (!this.#canReset || ++this.#runs >= RUNS_MAX || !this.#isUnpatched()) return false;
+    if (!this.#canReset || !this.#isUnpatched()) return false;
+    this.#uses++;
     for (const reset of this.#resets) reset();
     const Agent = this.exports.getGlobalDispatcher?.().constructor;
     if (Agent !== undefined) this.exports.setGlobalDispatcher?.(new Agent());
@@ -197,17 +203,23 @@ class Copy implements OwnWeb {
   }
 }
 
-/** Copies that no process of the current run has. */
+/** Copies that no process has. */
 const free: Readonly<Record<FetchVersion, Copy[]>> = { node: [], pinned: [] };
 
-/** A copy for one process. `run` is any object that belongs to its run only. */
-export function webFetch(run: object, version: FetchVersion): OwnWeb {
-  beginRun(run);
+/** A copy for one process. */
+export function webFetch(process: RunningProcess, version: FetchVersion): OwnWeb {
+  beginRun(process.names);
   const copy = free[version].pop() ?? new Copy(sourceOf(version));
-  afterRun(run, () => {
+  afterProcess(process, () => {
     if (copy.reset()) free[version].push(copy);
   });
+  afterRun(process.names, dropWornOut);
   return copy;
+}
+
+/** Only between runs, so that earlier runs do not decide whether two processes get the same classes. */
+function dropWornOut(): void {
+  for (const copies of Object.values(free)) copies.splice(0, copies.length, ...copies.filter((copy) => !copy.isWornOut));
 }
 
 /** A copy that is not used again: sockets of the Web keep random bytes for later. */

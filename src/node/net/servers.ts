@@ -4,7 +4,7 @@ import { errorMonitor, type EventEmitter } from 'node:events';
 import net from 'node:net';
 import tls from 'node:tls';
 import type { Call } from '../../core/ambient.js';
-import type { ListenOptions, TcpConnection, TcpListener, TcpPort } from '../../core/tcp.js';
+import type { ListenOptions, TcpConnection, TcpHandler, TcpListener, TcpPort } from '../../core/tcp.js';
 import { NOT_PROVIDED } from '../../sim/guard/guard.js';
 import { through } from '../../sim/guard/gate.js';
 import { ownProcessOf } from '../process/own-process.js';
@@ -68,13 +68,13 @@ class ServerHandle {
     this.ref();
   }
 
-  #accept(connection: TcpConnection, isMapped: boolean): SocketHandle {
+  #accept(connection: TcpConnection, isMapped: boolean): TcpHandler {
     return this.#context.runInAsyncScope(() => {
       const handle = new SocketHandle(this.#host);
       handle.accept(connection, isMapped);
       leftOpenBy(this.#host)?.add(handle);
       this.onconnection?.(0, handle);
-      return handle;
+      return handle.link;
     });
   }
 

@@ -10,10 +10,11 @@ import { Attached } from '../../core/attached.js';
 import type { ProgramOptions, RunningProcess } from '../../core/environment.js';
 import type { KeepAlive, TcpAddress, TcpConnection, TcpFailure, TcpHandler, TlsHello, WriteFailure } from '../../core/tcp.js';
 import type { SettleRequest } from '../../core/workload-audit.js';
-import { afterRun } from '../previous-run.js';
+import { afterProcess, afterRun } from '../previous-run.js';
 import { systemError } from '../system-error.js';
 import { canonical, isLoopback, isWildcard, MAPPED, machineAt } from './addresses.js';
 import { AwaitedReplies, isRead } from './awaited-replies.js';
+import { HandleLink } from './handle-link.js';
 import { errorNumber, inside, keyOf, override, type SocketAddress, socketAddress } from './internals.js';
 import type { LeftOpen } from './left-open.js';
 import { findSocketFile } from './socket-files.js';
@@ -59,12 +60,31 @@ export const handleOf = (socket: object): SocketHandle | undefined => handles.ge
 
 /** A parser of Node keeps its socket, and with that the whole program, until it is closed. */
 function closeParser(socket: net.Socket): void {
-  const own = socket as { parser?: { socket: unknown; incoming: unknown; outgoing: unknown; close(): void } | null };
+  const own = socket as { parser?: { remove(): void; close(): void } | null };
   const { parser } = own;
   if (parser === null || parser === undefined) return;
   own.parser = null;
-  Object.assign(parser, { socket: null, incoming: null, outgoing: null });
+  // The server's list of connections has a raw pointer to it.
+  parser.remove();
   parser.close();
+  // Node reuses parsers, so the closed sockets of other processes may still refer to this one.
+  for (const key of Reflect.ownKeys(parser)) Reflect.set(parser, key, null);
+}
+
+/** During a run, the global class keeps its targets alive. */
+const RealWeakRef = WeakRef;
+
+/** Detaches a socket from what outlives its process: its parser and its connection. A socket that has neither is collected before that. */
+function releaseOf(socket: net.Socket): () => void {
+  const weak = new RealWeakRef(socket);
+  return () => release(weak.deref());
+}
+
+function release(socket: net.Socket | undefined): void {
+  if (socket === undefined) return;
+  closeParser(socket);
+  const handle = handles.get(socket);
+  if (handle !== undefined) handle.link.handle = undefined;
 }
 
 const nodesWrite = (net.Socket.prototype as unknown as { readonly _writeGeneric: WriteGeneric })._writeGeneric;
@@ -118,6 +138,8 @@ export class SocketHandle implements TcpHandler {
   consumer: Consumer | undefined;
   greeted: Greeted | undefined;
   readonly process: RunningProcess;
+  /** The handler of its connection. */
+  readonly link: HandleLink = new HandleLink(this);
   readonly #host: SocketHost;
   /** What arrives continues the program where it opened the socket, also for `AsyncLocalStorage`. */
   readonly #context = new AsyncResource('SimulatedSocket');
@@ -155,6 +177,12 @@ export class SocketHandle implements TcpHandler {
     return this.#connection;
   }
 
+  /** The handle at the other end, unless its process has been freed. */
+  get peer(): SocketHandle | undefined {
+    const link = this.#connection?.peerHandler;
+    return link instanceof HandleLink && link.handle instanceof SocketHandle ? link.handle : undefined;
+  }
+
   get socket(): net.Socket | undefined {
     return this.#socket;
   }
@@ -164,7 +192,10 @@ export class SocketHandle implements TcpHandler {
     if (socket === this.#socket) return;
     this.#socket = socket;
     handles.set(socket, this);
-    afterRun(this.process.names, () => closeParser(socket));
+    const cleanup = releaseOf(socket);
+    afterProcess(this.process, cleanup);
+    // Functions share their modules, so another host may still give the socket a parser.
+    if (this.#host.program === undefined) afterRun(this.process.names, cleanup);
     // Libraries that mock HTTP take the writes of a socket in this way too.
     if (!Object.hasOwn(socket, '_writeGeneric')) override(socket, '_writeGeneric', simulatedWrite);
     override(socket, 'resetAndDestroy', resetAndDestroy);
@@ -355,7 +386,7 @@ export class SocketHandle implements TcpHandler {
       const own =
         to.address === '::1' || to.node === node ? to.address.replace(/^127\..*/, '127.0.0.1') : this.process.names.addressOf(node);
       const { address = own, port: from = tcp.bind(0, own) } = this.#bound ?? {};
-      this.#connection = tcp.connect({ address: isWildcard(address) ? own : address, port: from }, to, this);
+      this.#connection = tcp.connect({ address: isWildcard(address) ? own : address, port: from }, to, this.link);
       if (work !== undefined && this.#socket !== undefined) this.#replies = new AwaitedReplies(work, this.#socket, to.node);
       // A closed port of its own machine has a caveat of its own.
       if (to.node !== node) this.#replies?.expect();

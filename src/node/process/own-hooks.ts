@@ -23,7 +23,7 @@ export function asyncHooksModule(running: RunningProcess): object {
     for (const hook of enabled.keys()) hook.disable();
   };
   running.onEnded(disableAll);
-  atEndOfRun(disableAll);
+  if (running.isAlive()) running.onEnded(atEndOfRun(disableAll));
 
   const destroyLater = (id: number, hooks: Iterable<AsyncHook>): void => {
     const waiting = [...hooks].filter((hook) => enabled.get(hook)?.destroy !== undefined);

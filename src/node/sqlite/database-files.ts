@@ -24,7 +24,7 @@ export interface DatabaseFile {
 
 interface Stored {
   readonly real: string;
-  readonly connections: Closable[];
+  readonly connections: Set<Closable>;
 }
 
 /** The files of this run, by host and path. */
@@ -68,14 +68,17 @@ export function databaseFile(process: RunningProcess, files: typeof fs, path: st
   const known = stored.get(key);
   // Without its file, the program has removed the database.
   if (!exists) for (const connection of known?.connections ?? []) close(connection);
-  const file: Stored = known !== undefined && exists ? known : { real: temporaryFile(files.readFileSync(path)), connections: [] };
+  const file: Stored = known !== undefined && exists ? known : { real: temporaryFile(files.readFileSync(path)), connections: new Set() };
   stored.set(key, file);
   atEndOfRun(removeAll);
   return {
     real: file.real,
     opened(connection) {
-      file.connections.push(connection);
-      process.onEnded(() => close(connection));
+      file.connections.add(connection);
+      process.onEnded(() => {
+        close(connection);
+        file.connections.delete(connection);
+      });
     },
   };
 }

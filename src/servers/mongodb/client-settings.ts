@@ -4,7 +4,7 @@
  */
 import type net from 'node:net';
 import { unescape } from 'node:querystring';
-import { handleOf, SocketHandle } from '../../node/net/socket-handle.js';
+import { handleOf } from '../../node/net/socket-handle.js';
 import { ownProcessOf } from '../../node/process/own-process.js';
 
 export interface ClientSettings {
@@ -37,8 +37,8 @@ function inEnvironment(environment: Readonly<Record<string, string | undefined>>
 
 /** @param socket the server's end of a connection, after the first message */
 export function settingsOf(socket: net.Socket): ClientSettings {
-  const client = handleOf(socket)?.connection?.peerHandler;
-  if (!(client instanceof SocketHandle)) return { passwords: [] };
+  const client = handleOf(socket)?.peer;
+  if (client === undefined) return { passwords: [] };
   const context = (client.socket as PipedSocket | undefined)?._readableState?.pipes?.[0]?.connection?.authContext;
   if (context === undefined) return inEnvironment(ownProcessOf(client.process)?.object.env ?? {});
   const password = context.credentials?.password;

@@ -47,9 +47,18 @@ export class Account {
   failedExit: { readonly why: string; readonly isUndisturbed: boolean } | undefined;
 
   abandon(request: OpenRequest): void {
+    for (const [index, earlier] of this.abandoned.entries()) {
+      if (earlier.process !== request.process && !earlier.process.alive) this.abandoned[index] = withoutProgram(earlier);
+    }
     if (this.abandoned.length < ABANDONED_MAX) this.abandoned.push(request);
   }
 }
+
+const NOT_AWAITED = (): boolean => false;
+
+/** A dead process cancels nothing more, and its `isAwaited` would keep it in memory. */
+const withoutProgram = ({ isAwaited, ...request }: OpenRequest): OpenRequest =>
+  isAwaited?.() === false ? { ...request, isAwaited: NOT_AWAITED } : request;
 
 export class Ledger {
   readonly #kernel: Kernel;

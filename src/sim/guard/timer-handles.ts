@@ -13,28 +13,49 @@ interface Timers {
   readonly byNumber: Map<number, Timeout>;
   readonly warned: Set<string>;
   readonly pending: Set<Timeout>;
+  readonly deadlines: Set<Deadline>;
+}
+
+/** When a timeout is due. It outlives its process, so it refers to nothing of the program. */
+export class Deadline {
+  dueMicros = 0;
+  /** The delay that the program asked for. */
+  millis = 0;
+  readonly #monotonicMicros: () => number;
+
+  constructor({ monotonicMicros }: Ambient) {
+    this.#monotonicMicros = monotonicMicros;
+  }
+
+  /** Negative if it is late. */
+  get microsLeft(): number {
+    return this.dueMicros - this.#monotonicMicros();
+  }
 }
 
 const byIncarnation = new Attached<Random, Timers>();
-const byRun = new Attached<object, Timers[]>();
+const byRun = new Attached<object, Set<Deadline>[]>();
 
 function timersOf(ambient: Ambient): Timers {
   const known = byIncarnation.get(ambient.random);
   if (known !== undefined) return known;
-  const timers: Timers = { lastNumber: 0, byNumber: new Map(), warned: new Set(), pending: new Set() };
+  const timers: Timers = { lastNumber: 0, byNumber: new Map(), warned: new Set(), pending: new Set(), deadlines: new Set() };
   byIncarnation.set(ambient.random, timers);
   const run = currentRun();
-  if (run !== undefined) byRun.set(run, [...(byRun.get(run) ?? []), timers]);
+  if (run === undefined) return timers;
+  const all = byRun.get(run) ?? [];
+  all.push(timers.deadlines);
+  byRun.set(run, all);
   return timers;
 }
 
 /** The timeouts and intervals of a process. The set stays current. */
 export const pendingTimers = (ambient: Ambient): ReadonlySet<Timeout> => timersOf(ambient).pending;
 
-/** Those of all processes of the current run, including processes that have ended. */
-export function pendingTimersOfRun(): readonly Timeout[] {
+/** The deadlines of all processes of the current run, including processes that have ended. */
+export function deadlinesOfRun(): readonly Deadline[] {
   const run = currentRun();
-  return ((run && byRun.get(run)) ?? []).flatMap(({ pending }) => [...pending]);
+  return ((run && byRun.get(run)) ?? []).flatMap((deadlines) => [...deadlines]);
 }
 
 export const timerWithNumber = (ambient: Ambient, number: number): Timeout | undefined => timersOf(ambient).byNumber.get(number);
@@ -98,7 +119,7 @@ export class Timeout extends Handle {
   readonly #fire: (timer: Timeout) => void;
   #number: number | undefined;
   #isCleared = false;
-  #dueMicros = 0;
+  #deadline: Deadline;
   readonly #origin: Error | undefined;
   readonly #callback: Callable | undefined;
 
@@ -108,6 +129,7 @@ export class Timeout extends Handle {
     this.#origin = repeats ? callStack() : undefined;
     this.#callback = callback;
     this.#ambient = ambient;
+    this.#deadline = new Deadline(ambient);
     this._idleTimeout = millis;
     this._repeat = repeats ? millis : null;
     this.#fire = fire;
@@ -115,10 +137,12 @@ export class Timeout extends Handle {
   }
 
   #arm(micros: number): void {
-    const { byNumber, pending } = timersOf(this.#ambient);
+    const { byNumber, pending, deadlines } = timersOf(this.#ambient);
     if (this.#number !== undefined) byNumber.set(this.#number, this);
     pending.add(this);
-    this.#dueMicros = this.#ambient.monotonicMicros() + micros;
+    deadlines.add(this.#deadline);
+    this.#deadline.dueMicros = this.#ambient.monotonicMicros() + micros;
+    this.#deadline.millis = this._idleTimeout;
     this.begin(this.#ambient.after(micros, () => this.#run(), 'timers'));
   }
 
@@ -140,14 +164,15 @@ export class Timeout extends Handle {
   #forget(): void {
     this.pending?.cancel();
     this.pending = undefined;
-    const { byNumber, pending } = timersOf(this.#ambient);
+    const { byNumber, pending, deadlines } = timersOf(this.#ambient);
     pending.delete(this);
+    deadlines.delete(this.#deadline);
     if (this.#number !== undefined) byNumber.delete(this.#number);
   }
 
   /** Negative if it is late, or if its process has ended. */
   get microsLeft(): number {
-    return this.#dueMicros - this.#ambient.monotonicMicros();
+    return this.#deadline.microsLeft;
   }
 
   /** For an interval: its stack shows where it was set. */
@@ -179,7 +204,8 @@ export class Timeout extends Handle {
   rearm(micros: number): void {
     this.pending?.cancel();
     const taker = this.#setIn === currentRun() ? undefined : running();
-    if (taker !== undefined) [this.#ambient, this.#setIn, this.#number] = [taker, currentRun(), undefined];
+    if (taker !== undefined)
+      [this.#ambient, this.#deadline, this.#setIn, this.#number] = [taker, new Deadline(taker), currentRun(), undefined];
     this.#arm(micros);
   }
 

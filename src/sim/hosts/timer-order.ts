@@ -24,6 +24,11 @@ export class TimerOrder {
     return fires;
   }
 
+  dropEvents(): void {
+    this.#lateUntil.clear();
+    this.#held?.splice(0);
+  }
+
   makeLate(event: QueuedEvent, micros: Micros): void {
     this.#lateUntil.set(event, event.at + micros);
   }

@@ -105,6 +105,11 @@ export class EventLoop implements Loop {
     this.#kernel.at(this.busyUntil, this.#process, COMPUTED, wake);
   }
 
+  dropEvents(): void {
+    this.#waiting?.splice(0);
+    this.timers.dropEvents();
+  }
+
   readsClock(microsMin: Micros): void {
     this.compute(Math.max(microsMin, costOf(++this.#clockReads, CLOCK_READS)));
   }

@@ -58,6 +58,11 @@ export class EventQueue {
     if (!this.#wheel.add(event, this.#now)) this.#heap.push(event);
   }
 
+  /** In no order, including cancelled ones. */
+  events(): QueuedEvent[] {
+    return [...this.#wheel.events(), ...this.#heap.events()];
+  }
+
   /** Whether any event is like this, in no order. */
   some(matches: (event: QueuedEvent) => boolean): boolean {
     return this.#wheel.events().some(matches) || this.#heap.events().some(matches);
@@ -87,7 +92,7 @@ export class EventQueue {
   }
 
   #sweep(): void {
-    const events = [...this.#wheel.events(), ...this.#heap.events()];
+    const events = this.events();
     this.#wheel = new EventWheel();
     this.#heap = new EventHeap();
     this.#length = 0;

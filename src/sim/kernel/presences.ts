@@ -15,8 +15,10 @@ export class Presences {
     return presence;
   }
 
-  atEnd(end: () => void): void {
+  /** Returns the function that takes that back. */
+  atEnd(end: () => void): () => void {
     this.#endings.add(end);
+    return () => void this.#endings.delete(end);
   }
 
   switchTo(next: Presence | undefined): void {

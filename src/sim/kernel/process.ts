@@ -25,6 +25,8 @@ export interface Loop {
   withholds(phase: Phase): boolean;
   /** Whether the event runs now. Otherwise the loop has taken it. */
   admits(event: QueuedEvent): boolean;
+  /** Forgets the events that it has taken. Only for a dead process. */
+  dropEvents(): void;
 }
 
 export class Process implements Incarnation {

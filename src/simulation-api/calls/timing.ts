@@ -6,7 +6,7 @@ import type { Ambient } from '../../core/ambient.js';
 import type { AimedAt } from '../../core/call-events.js';
 import { type CallDelay, type CallGap, type FixedDelay, isLong, isNested, type TimerAim } from '../../core/call-plan.js';
 import type { Stage } from '../../core/scenario.js';
-import { pendingTimers, pendingTimersOfRun, type Timeout } from '../../sim/guard/timer-handles.js';
+import { type Deadline, deadlinesOfRun, pendingTimers, type Timeout } from '../../sim/guard/timer-handles.js';
 import { micros } from '../sim.js';
 
 /** A step that waits for a callback or a timer goes ahead without one after this time. */
@@ -142,16 +142,16 @@ export class Timing {
     await new Promise<void>((resolve) => this.#fixed('turn', resolve));
     if (delay === 'timeouts') return this.outlast({ roundsMax: TIMEOUT_ROUNDS_MAX, counts: isTimeout }, bound);
     if (typeof delay !== 'object') return undefined;
-    const timers = (): readonly Timeout[] => this.#inReach(pendingTimersOfRun(), bound).filter(({ microsLeft }) => microsLeft > 0);
+    const timers = (): readonly Deadline[] => this.#inReach(deadlinesOfRun(), bound).filter(({ microsLeft }) => microsLeft > 0);
     if (timers().length === 0) await this.#pass(PATIENCE_MS, bound);
-    const moments = [...new Map(timers().map((timer) => [timer.microsLeft, timer._idleTimeout]))];
+    const moments = [...new Map(timers().map((timer) => [timer.microsLeft, timer.millis]))];
     const [microsLeft, timerMs] = moments[delay.timer % moments.length] ?? [];
     if (microsLeft === undefined || timerMs === undefined) return undefined;
     return (await this.#pass(microsLeft / 1_000 + SIDE_MS[delay.side], bound)) ? { side: delay.side, timerMs } : undefined;
   }
 
   /** The nearest first. */
-  #inReach(timers: readonly Timeout[], { atMs }: Bound): readonly Timeout[] {
+  #inReach<Timer extends Timeout | Deadline>(timers: readonly Timer[], { atMs }: Bound): readonly Timer[] {
     const reachMicros = (atMs - this.nowMs) * 1_000;
     return timers.filter(({ microsLeft }) => microsLeft < reachMicros).sort((a, b) => a.microsLeft - b.microsLeft);
   }
