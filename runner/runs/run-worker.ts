@@ -1,4 +1,4 @@
-/** The thread that runs one case: it loads the catalogue, simulates, and posts the result. It may then stay as a `KeptThread`. Only `run-case.ts` loads it. */
+/** The thread that runs one case: it loads the catalogue, simulates, and posts the result. It may then stay as a `KeptThread`. Only `run-case.ts` starts it. */
 import { parentPort, workerData } from 'node:worker_threads';
 import type { Overview } from '../../reports/overview/overview.js';
 import type { Printed } from '../../src/core/printed-output.js';

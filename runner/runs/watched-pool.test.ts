@@ -18,7 +18,7 @@ vi.mock('tinypool', () => ({
     on(): void {}
     destroy(): void {}
     run(
-      { batchProgress }: { readonly batchProgress: BatchProgressBuffers },
+      { order: { batchProgress } }: { readonly order: { readonly batchProgress: BatchProgressBuffers } },
       { signal }: { readonly signal: AbortSignal },
     ): Promise<string> {
       return new Promise((answer, reject) => {

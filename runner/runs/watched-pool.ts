@@ -7,6 +7,7 @@ import { Tinypool } from 'tinypool';
 import { isServerError, serverError } from '../../src/core/real-servers.js';
 import { HANG_TIMEOUT_MS, LOADING_MS_MAX } from './stall.js';
 import { tuneEngine, type Tuning, YOUNG_MB } from './engine-flags.js';
+import type { PoolTask } from './pool-entry.js';
 import { HEAP_MB_MAX, startWatchdog } from './watchdog.js';
 import { BatchProgress, type BatchProgressBuffers } from './batch-progress.js';
 import type { KeptThread } from './kept-thread.js';
@@ -62,6 +63,7 @@ export class WatchedPool {
     const { workers, heapMbMax } = this;
     tuneEngine(workers, this.#tuning?.flags);
     this.#pool = new Tinypool({
+      filename: new URL('./pool-entry.js', import.meta.url).href,
       minThreads: workers,
       maxThreads: workers,
       // A worker in an atomic wait cannot forward the output of its programs.
@@ -120,7 +122,7 @@ export class WatchedPool {
       const answering =
         this.#kept?.isAlive === true
           ? this.#kept.run(whole, ending.signal)
-          : this.#threads().run(whole, { filename: worker.href, signal: ending.signal });
+          : this.#threads().run({ worker: worker.href, order: whole } satisfies PoolTask, { signal: ending.signal });
       return { kind: 'answered', answer: (await answering) as Answer };
     } catch (error) {
       if (signal?.aborted === true) this.cutOff.add(order);
