@@ -1,10 +1,11 @@
 /** The keys of one database, with their values and expiry. */
 import type { CallTracker } from '../../core/calls.js';
+import { MemberSet } from './member-set.js';
 import { ReplyError } from './reply.js';
 import { SortedSet } from './sorted-set.js';
 import { Stream } from './stream.js';
 
-export type Value = string | Map<string, string> | string[] | Set<string> | SortedSet | Stream;
+export type Value = string | Map<string, string> | string[] | MemberSet | SortedSet | Stream;
 
 /** A type of values. A collection without elements does not exist, except a stream. */
 export interface Kind<T extends Value> {
@@ -16,7 +17,7 @@ export interface Kind<T extends Value> {
 export const STRING: Kind<string> = { name: 'string', is: (value) => typeof value === 'string', create: () => '' };
 export const HASH: Kind<Map<string, string>> = { name: 'hash', is: (value) => value instanceof Map, create: () => new Map() };
 export const LIST: Kind<string[]> = { name: 'list', is: (value) => Array.isArray(value), create: () => [] };
-export const SET: Kind<Set<string>> = { name: 'set', is: (value) => value instanceof Set, create: () => new Set() };
+export const SET: Kind<MemberSet> = { name: 'set', is: (value) => value instanceof MemberSet, create: () => new MemberSet() };
 export const SORTED_SET: Kind<SortedSet> = { name: 'zset', is: (value) => value instanceof SortedSet, create: () => new SortedSet() };
 export const STREAM: Kind<Stream> = { name: 'stream', is: (value) => value instanceof Stream, create: () => new Stream() };
 const KINDS = [STRING, HASH, LIST, SET, SORTED_SET, STREAM];

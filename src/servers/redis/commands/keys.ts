@@ -5,6 +5,7 @@ import { glob } from '../glob.js';
 import { type Keyspace, type Value } from '../keyspace.js';
 import { OK, type Reply, ReplyError } from '../reply.js';
 import { sample } from '../sample.js';
+import { MemberSet } from '../member-set.js';
 import { SortedSet } from '../sorted-set.js';
 import { Stream } from '../stream.js';
 import { inHashOrder, scanned } from '../hash-order.js';
@@ -68,7 +69,7 @@ function copyOf(value: Value): Value {
   if (typeof value === 'string') return value;
   if (Array.isArray(value)) return [...value];
   if (value instanceof Map) return new Map(value);
-  if (value instanceof Set) return new Set(value);
+  if (value instanceof MemberSet) return new MemberSet(value);
   if (value instanceof SortedSet) {
     const sorted = new SortedSet();
     for (const member of value.members) sorted.set(member, value.score(member) ?? 0);

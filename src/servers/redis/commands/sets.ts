@@ -2,6 +2,7 @@
 import { syntaxError } from '../arguments.js';
 import { type Call, command, type Commands } from '../command.js';
 import { type Keyspace, SET } from '../keyspace.js';
+import { MemberSet } from '../member-set.js';
 import { type Reply, ReplyError } from '../reply.js';
 import { sample } from '../sample.js';
 import { inSetOrder, isIntegerSet } from '../hash-order.js';
@@ -10,7 +11,7 @@ import { scanElements } from './keys.js';
 type Members = ReadonlySet<string>;
 type Combine = (sets: readonly Members[]) => readonly string[];
 
-const membersOf = (db: Keyspace, key: string): Members => db.get(key, SET) ?? new Set<string>();
+const membersOf = (db: Keyspace, key: string): MemberSet => db.get(key, SET) ?? new MemberSet();
 
 const intersection: Combine = ([first = new Set(), ...others]) => [...first].filter((one) => others.every((other) => other.has(one)));
 const union: Combine = (sets) => [...new Set(sets.flatMap((set) => [...set]))];
@@ -25,7 +26,7 @@ const stored =
   ({ args, db }: Call): Reply => {
     const target = args.next();
     const members = combine(args.rest().map((key) => membersOf(db, key)));
-    db.set(target, new Set(members));
+    db.set(target, new MemberSet(members));
     return members.length;
   };
 
@@ -33,10 +34,8 @@ function pop({ args, db, state }: Call): Reply {
   const key = args.next();
   const count = args.left > 0 ? args.count() : undefined;
   args.end();
-  const drawn = sample([...membersOf(db, key)], count ?? 1, state.random);
-  db.resize(key, SET, (set) => {
-    for (const member of drawn) set.delete(member);
-  });
+  const members = membersOf(db, key);
+  const drawn = db.resize(key, SET, () => members.pop(count ?? 1, state.random));
   return count === undefined ? (drawn[0] ?? null) : { members: drawn };
 }
 
@@ -69,7 +68,7 @@ export const sets: Commands = {
   SCARD: command(2, ({ args, db }) => membersOf(db, args.next()).size),
   SPOP: command(-2, pop),
   SRANDMEMBER: command(-2, ({ args, db, state }) => {
-    const members = [...membersOf(db, args.next())];
+    const members = membersOf(db, args.next()).inOrder;
     if (args.left === 0) return sample(members, 1, state.random)[0] ?? null;
     const count = args.integer();
     if (args.left > 0) throw syntaxError();
