@@ -10,9 +10,21 @@ const BLOCK_BYTES = 32;
 /** A later release may continue an operation, so it must derive the same values. */
 export function seededRandom(seed: string): Random {
   let blocks = 0;
+  let digits = 0;
+  let message: Uint8Array = new Uint8Array();
+  const nextBlock = (): Uint8Array => {
+    const counter = String(blocks++);
+    // Allocating the message takes longer than hashing it, so only its counter is replaced.
+    if (counter.length > digits) [message, digits] = [utf8(`${seed} ${counter}`), counter.length];
+    for (let at = 0; at < digits; at++) message[message.length - digits + at] = counter.charCodeAt(at);
+    return sha256(message);
+  };
   return new ByteRandom((bytes) => {
-    for (let at = 0; at < bytes.length; at += BLOCK_BYTES)
-      bytes.set(sha256(utf8(`${seed} ${blocks++}`)).subarray(0, bytes.length - at), at);
+    for (let at = 0; at < bytes.length; at += BLOCK_BYTES) {
+      const block = nextBlock();
+      // `subarray` would move the block out of V8's heap.
+      bytes.set(bytes.length - at < BLOCK_BYTES ? block.slice(0, bytes.length - at) : block, at);
+    }
   }, BLOCK_BYTES);
 }
 
