@@ -17,6 +17,8 @@ import { handleSetting, isOfTags, taggerOf } from './settings.js';
 import { hasExpired, remedyFor, unsupportedIn } from './support.js';
 
 interface Exchange {
+  /** What it asks for, as far as that is known without its body. */
+  readonly byHead: AwsRequest;
   /** As the client has sent it. */
   readonly sent: HttpRequest;
   readonly client: NodeId;
@@ -70,8 +72,9 @@ export class Front {
   /** fauxqs gets the bucket in the path, and nothing that names another host or region. */
   handle(request: http.IncomingMessage, response: http.ServerResponse): void {
     const sent = sentIn(request);
-    this.#exchanges.set(request, { sent, client: peerOf(this.#process, request.socket) });
-    const { service, resource, key } = awsRequestOf(sent, this.#account.host);
+    const byHead = awsRequestOf(sent, this.#account.host);
+    this.#exchanges.set(request, { sent, byHead, client: peerOf(this.#process, request.socket) });
+    const { service, resource, key } = byHead;
     request.url = service === 's3' ? `/${resource}${key && `/${key}`}${/\?.*/s.exec(sent.path)?.[0] ?? ''}` : '/';
     // It takes what precedes a dot for a bucket, and puts the host into the URLs of queues.
     request.headers.host = service === 's3' ? this.#account.host.replaceAll('.', '-') : this.#account.host;
@@ -80,10 +83,10 @@ export class Front {
   }
 
   async #beforeHandler(request: AppRequest, reply: AppReply): Promise<AppReply | undefined> {
-    const { sent: head, client } = this.#exchanges.get(request.raw) as Exchange; // `handle` has set it
-    const isUpload = serviceOf(head) === 's3' && !isOfTags(awsRequestOf(head, this.#account.host));
+    const { sent: head, byHead, client } = this.#exchanges.get(request.raw) as Exchange; // `handle` has set it
+    const isUpload = byHead.service === 's3' && !isOfTags(byHead);
     const sent = isUpload ? head : { ...head, body: (request.body as Buffer | undefined)?.toString() ?? '' };
-    const asked = awsRequestOf(sent, this.#account.host);
+    const asked = isUpload ? byHead : awsRequestOf(sent, this.#account.host);
     const fail = (error: AwsError): AppReply => {
       const { status, headers, body } = errorFor(error, sent);
       return reply.status(status).headers(headers).send(body);
@@ -92,7 +95,7 @@ export class Front {
     if (hasExpired(sent)) return fail(EXPIRED);
     if (this.#isFailed('request', asked, client)) return fail(throttled(asked.service));
 
-    this.#exchanges.set(request.raw, { sent, client, asked, addTags: taggerOf(asked, sent, this.#account) });
+    this.#exchanges.set(request.raw, { sent, byHead, client, asked, addTags: taggerOf(asked, sent, this.#account) });
     const own = handleSetting(asked, sent, this.#account);
     if (own !== undefined) return typeof own === 'string' ? reply.send(own) : fail(own);
     const unsupported = unsupportedIn(asked, sent);

@@ -1,7 +1,13 @@
 /** S3 lists keys in the order of their bytes. fauxqs sorts them by a locale, so its pages would skip keys that begin with a capital letter. */
 import type { Listing, ListOptions, S3Store, StoredObject } from './fauxqs.js';
 
-const compareKeys = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b));
+/** Without these, strings have the order of their bytes in UTF-8. */
+const SURROGATE = /[\ud800-\udfff]/;
+
+function compareKeys(a: string, b: string): number {
+  if (SURROGATE.test(a) || SURROGATE.test(b)) return Buffer.compare(Buffer.from(a), Buffer.from(b));
+  return a < b ? -1 : Number(a > b);
+}
 
 function listingOf(objects: Iterable<StoredObject>, options: ListOptions): Listing {
   const { prefix = '', delimiter = '', maxKeys = 1_000, marker = '', startAfter = marker } = options;
