@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { promises as files } from 'node:fs';
 import { createServer } from 'node:http';
 import { connect, createServer as createTcpServer } from 'node:net';
-import { redis, simulation, workload } from 'kelpie-dst';
+import { aws, postgres, redis, simulation, workload } from 'kelpie-dst';
 
 const together = (count, work) => Promise.all(Array.from({ length: count }, (_, index) => work(index)));
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
@@ -28,6 +28,43 @@ function onRedis(size, fill, use) {
     for (const commandOf of [fill, use]) await inTurn(count, (index) => cache.command(...commandOf(index)));
   });
 }
+
+const AWS = {
+  buckets: ['files'],
+  queues: ['jobs', 'jobs.fifo'],
+  topics: ['news'],
+  subscriptions: [{ topic: 'news', queue: 'jobs' }],
+};
+
+const onAws = (size, work) =>
+  simulated(size, async (sim, count) => {
+    await sim.host('aws', aws(AWS)).listening();
+    await sim.host('client', () => work(count)).finished;
+  });
+
+async function send(url, init) {
+  const response = await fetch(url, init);
+  if (!response.ok) throw new Error(await response.text());
+  return response.text();
+}
+
+async function sqs(action, queue, input) {
+  const headers = { 'x-amz-target': `AmazonSQS.${action}`, 'content-type': 'application/x-amz-json-1.0' };
+  const body = JSON.stringify({ QueueUrl: `http://aws/000000000000/${queue}`, ...input });
+  return JSON.parse(await send('http://aws/', { method: 'POST', headers, body }));
+}
+
+async function consume(queue) {
+  const { Messages } = await sqs('ReceiveMessage', queue, { WaitTimeSeconds: 20 });
+  await sqs('DeleteMessage', queue, { ReceiptHandle: Messages[0].ReceiptHandle });
+}
+
+/** Fills a queue, and then empties it. */
+const onQueue = (size, queue, fieldsOf) =>
+  onAws(size, async (count) => {
+    await inTurn(count, (index) => sqs('SendMessage', queue, { MessageBody: `job ${index}`, ...fieldsOf(index) }));
+    await inTurn(count, () => consume(queue));
+  });
 
 export const inputs = {
   timers: simulated(
@@ -136,6 +173,41 @@ export const inputs = {
     (index) => ['SADD', 'jobs', `job${index}`],
     () => ['SPOP', 'jobs'],
   ),
+  'sqs-queue': onQueue(200, 'jobs', () => ({})),
+  'sqs-fifo-queue': onQueue(200, 'jobs.fifo', (index) => ({ MessageGroupId: `user${index % 7}`, MessageDeduplicationId: `${index}` })),
+  'sqs-long-polls': onAws(20, async (count) => {
+    const consumers = together(count, () => consume('jobs'));
+    await inTurn(count, (index) => sqs('SendMessage', 'jobs', { MessageBody: `job ${index}` }));
+    await consumers;
+  }),
+  'sns-topic': onAws(200, (count) =>
+    inTurn(count, (index) => {
+      const fields = { Action: 'Publish', TopicArn: 'arn:aws:sns:us-east-1:000000000000:news', Message: `news ${index}` };
+      return send('http://aws/', { method: 'POST', body: new URLSearchParams(fields) });
+    }),
+  ),
+  's3-pages': onAws(200, async (count) => {
+    await inTurn(count, (index) => send(`http://aws/files/photo${scattered(index)}`, { method: 'PUT', body: 'a photo' }));
+    await inTurn(count / 10, (index) => send(`http://aws/files?list-type=2&max-keys=10&start-after=photo${scattered(index)}`));
+  }),
+  's3-large-object': onAws(2_000_000, async (count) => {
+    await send('http://aws/files/video', { method: 'PUT', body: 'x'.repeat(count) });
+    await send('http://aws/files/video');
+  }),
+  'graphql-requests': simulated(200, async (sim, count) => {
+    await sim.host('api', () => void createServer((_, response) => response.end('{}')).listen(80)).listening();
+    const body = JSON.stringify({ query: `query Cart { ${'item { id name price } '.repeat(100)} }` });
+    const init = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
+    await sim.host('client', () => inTurn(count, () => send('http://api/graphql', init))).finished;
+  }),
+  vectors: simulated(200, async (sim, count) => {
+    const schema = 'create extension vector; create table items (at vector(3)); create index on items using hnsw (at vector_l2_ops)';
+    const db = sim.host('db', postgres({ schema }));
+    await db.ready;
+    const pointOf = (index) => JSON.stringify([index, scattered(index), scattered(index + 1)]);
+    await inTurn(count, (index) => db.query('insert into items values ($1)', [pointOf(index)]));
+    await inTurn(count, (index) => db.query('select at from items order by at <-> $1 limit 5', [pointOf(index)]));
+  }),
   eventually: simulated(300, (sim, count) =>
     together(count, (index) => sim.eventually(`task ${index} ends`, () => sim.now() > 1_000, { withinMs: 5_000 })),
   ),
