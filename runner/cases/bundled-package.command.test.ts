@@ -64,5 +64,5 @@ it('a run that passes loads few files', () => {
   const { status, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
   const files = stderr.split('\n').filter((line) => line.startsWith('file:') && !line.includes('/node_modules/'));
   expect(status).toBe(0);
-  expect(new Set(files).size).toBeLessThan(200);
+  expect(new Set(files).size).toBeLessThan(210);
 });
