@@ -76,6 +76,16 @@ function withCopies(request: http.IncomingMessage, then: (copy: () => http.Incom
   );
 }
 
+/** Express sets `response.req` to the copy that it handles. Node asserts, in the first listener of 'finish', that it is the original. */
+function finishWithOriginal(request: http.IncomingMessage, response: http.ServerResponse): void {
+  let { req } = response;
+  response.prependOnceListener('finish', () => {
+    ({ req } = response);
+    Object.assign(response, { req: request });
+  });
+  response.once('finish', () => Object.assign(response, { req }));
+}
+
 function apply(
   process: RunningProcess,
   verdict: ServiceVerdict,
@@ -84,6 +94,7 @@ function apply(
   response: http.ServerResponse,
 ): void {
   const { socket } = request;
+  finishWithOriginal(request, response);
   const send = ({ status, headers, body }: Captured): http.ServerResponse =>
     response.writeHead(status, [...headers, 'Content-Length', String(body.length)]);
   const withBody = (change: (body: Buffer) => Buffer): void =>
