@@ -164,7 +164,7 @@ export interface StormReport {
     /** Where seeds choose their scenarios, only these decide: goals never reached and faults that never fired, although they are common. */
     readonly unexplained?: { readonly goals: readonly string[]; readonly faults: readonly string[] };
   };
-  /** Runs that were repeated in another process, and how many of them differed there. */
+  /** Runs that were repeated, and how many of them then differed. */
   readonly determinismChecks: { readonly checked: number; readonly differed: number };
   /** By module; only specs that the runs were checked against. */
   readonly spec: Readonly<Record<string, SpecFigures>>;

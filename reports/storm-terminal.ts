@@ -180,7 +180,7 @@ function figures(storm: StormReport, verbose: boolean): (readonly [string, strin
       : [
           [
             'checked',
-            `${grouped(determinismChecks.checked - determinismChecks.differed)} of ${counted(determinismChecks.checked, 'repeated run')} equal in another process`,
+            `${grouped(determinismChecks.checked - determinismChecks.differed)} of ${counted(determinismChecks.checked, 'repeated run')} equal`,
           ] as const,
         ]),
     ...Object.entries(storm.spec).map(([module, visited], at) => [at === 0 ? 'specs' : '', specText(module, visited)] as const),

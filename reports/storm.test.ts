@@ -76,7 +76,7 @@ test('the terminal shows a few lines for each failure, with the command, and the
     /rule +the rule/,
   ])
     expect(text).toMatch(line);
-  expect(stormTerminal({ colour: false }).report(clean)).toMatch(/checked +19 of 20 repeated runs equal in another process/);
+  expect(stormTerminal({ colour: false }).report(clean)).toMatch(/checked +19 of 20 repeated runs equal/);
   expect(text).not.toContain('new behaviour');
   expect(stormTerminal({ colour: false }).report(clean)).not.toMatch(/never fired|rule|stopped/);
   expect(stormTerminal({ colour: true }).report(clean)).toContain('\u001b[');
