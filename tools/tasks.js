@@ -31,7 +31,7 @@ const GENERATORS = {
   faults: ['the measured effects in faults/checked.ts', tool('fault-check')],
   answers: ['one noticed falsification for each field of a response', tool('answers/answers')],
   // After tuning for a miss, choose other first seeds.
-  bugs: ['docs/reports/detection.md', `${BUGS} --from 2709030000 --from 2709040000 --out docs/reports/detection.md`],
+  bugs: ['docs/reports/detection.md', `${BUGS} --from 2709050000 --from 2709060000 --out docs/reports/detection.md`],
   verdicts: ['the recorded runs of races', 'node tools/test-verdicts.js --record'],
   api: ['the report of the public types', `${API} --local`],
   reference: ['the generated pages of docs/reference/', tool('reference')],

@@ -16,6 +16,8 @@ import { Truth, TRUTH_TYPES } from '../bookkeeping/truth.js';
 const LATE_MICROS_MAX: Micros = (SILENT_POLLS + 2) * SECOND + 2 * KNOB_MAXIMA.storeMicros;
 /** A node delivers only so many reminders at once. Each keeps its place for some time, and then the node searches for the next. */
 const TURN_MICROS_MAX: Micros = PLACE_MICROS + SECOND;
+/** While places are free, a reminder delays the next by at most one search, which is a transaction. */
+const SEARCH_MESSAGES = 6;
 /** If buggify makes a node give the clock up, one poll passes until a node continues it, and its writes take up to another. */
 const HANDOVER_MICROS_MAX: Micros = 2 * SECOND;
 
@@ -29,6 +31,11 @@ class RemindersAreNotLateChecker implements Checker {
   readonly #waiting = new Map<string, { readonly event: number; dueMicros: Micros; queuedMicros: Micros }>();
   /** The node that keeps the clock of reminders, and whether its process may have ended without handing the clock over. */
   #keeper = { node: '', isDead: false };
+  readonly #searchMicros: Micros;
+
+  constructor(messageMicros: Micros) {
+    this.#searchMicros = Math.min(TURN_MICROS_MAX, SEARCH_MESSAGES * messageMicros);
+  }
 
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = bodyOf(event);
@@ -53,7 +60,7 @@ class RemindersAreNotLateChecker implements Checker {
         const key = `${body.actor} ${body.name} ${body.plannedBy}`;
         const set = this.#waiting.get(key);
         this.#waiting.delete(key);
-        this.#holdUp(at, TURN_MICROS_MAX);
+        this.#holdUp(at, body.hasRoom === true ? this.#searchMicros : TURN_MICROS_MAX);
         if (set === undefined) return undefined;
         this.comparisons++;
         if (at - set.dueMicros <= LATE_MICROS_MAX + set.queuedMicros) return undefined;
@@ -103,5 +110,5 @@ export const remindersAreNotLate: Invariant<EventBody> = {
     'Unless a fault or a queue of other reminders delays it, a node picks up a reminder within seconds of its due time, even right after a long outage.',
   kind: 'always',
   eventTypes: [...CALENDAR_TYPES, ...TRUTH_TYPES, 'reminder.clock', 'reminder.set', 'reminder.write', 'reminder.find'],
-  start: () => new RemindersAreNotLateChecker(),
+  start: (_, messageMicros = Number.POSITIVE_INFINITY) => new RemindersAreNotLateChecker(messageMicros),
 };

@@ -31,19 +31,21 @@ export const shares: ReadonlyMap<string, number> = new Map([
   ['malformed-messages', 3],
   ['mistaken-code', 3],
   ['repeated-messages', 3],
+  // `lasting-overload`
+  ['steady-load', 3],
   // Short runs, with which `recovery-completeness` and `lease-validity-if-active` judge a tenth of all runs.
-  ['wal-recovery', 65],
+  ['wal-recovery', 50],
   ['stuck-commits', 8],
   // `wal-endless-cleanup`
-  ['wal-model', 4],
+  ['wal-model', 8],
   // `racy-register`
   ['registry-capacity', 15],
   // `default-state-on-read-error`
-  ['agent-durability', 4],
+  ['agent-durability', 8],
   // `checkpoint-split`
   ['torn-checkpoints', 25],
   // `late-after-outage`, `blamed-for-outage`
-  ['database-outages', 16],
+  ['database-outages', 20],
   // `racy-heartbeat`
   ['false-suspicions', 10],
   // `reminder-after-end`
@@ -87,7 +89,7 @@ export const shares: ReadonlyMap<string, number> = new Map([
   ['agent-idempotency', 2],
   ['without-lease-check', 3],
   ['without-fence', 5],
-  ['without-conflicts', 5],
+  ['without-conflicts', 6],
 ]);
 
 /** For `storm --all --runs N`. A stored storm can only be resumed with the weights that began it. */

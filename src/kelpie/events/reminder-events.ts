@@ -32,8 +32,15 @@ export type ReminderEvent =
       readonly before: ReminderAttempt | null;
       readonly after: ReminderAttempt | null;
     }
-  /** The node that looks for due reminders found one and calls its actor. */
-  | { readonly type: 'reminder.find'; readonly actor: string; readonly request: string; readonly name: string; readonly plannedBy: number }
+  /** The node that looks for due reminders found one and calls its actor. `hasRoom`: that search has left places for further deliveries. */
+  | {
+      readonly type: 'reminder.find';
+      readonly actor: string;
+      readonly request: string;
+      readonly name: string;
+      readonly plannedBy: number;
+      readonly hasRoom?: boolean;
+    }
   /** `onReminder` starts. */
   | {
       readonly type: 'reminder.fire';
