@@ -37,7 +37,7 @@ class DoubtHasACauseChecker implements Checker {
   comparisons = 0;
   readonly #requests = new Map<string, Causes>();
   readonly #runs = new ByTicket<Run>();
-  /** By process and actor: the run that has begun last, and that of `onActivate`. */
+  /** By process and actor, with and without the token: the run that has begun last, and that of `onActivate`. */
   readonly #latest = new Map<string, Run>();
   readonly #hooks = new Map<string, Run>();
 
@@ -74,9 +74,12 @@ class DoubtHasACauseChecker implements Checker {
         const run = this.#runs.get(event) ?? { causes: this.#causesOf(body.request), hasCalled: false };
         this.#runs.set(event, run);
         this.#latest.set(localKey(event, body.actor), run);
+        this.#latest.set(localKey(event, body.actor, body.token), run);
         return noteOfRun(run, event, body);
       }
       case 'commit.unknown':
+        // The next activation may have begun meanwhile.
+        return noteOfRun(this.#latest.get(localKey(event, body.actor, body.token)), event, body);
       case 'program.end':
         return noteOfRun(this.#latest.get(localKey(event, body.actor)), event, body);
       case 'call.start':
