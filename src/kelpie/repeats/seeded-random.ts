@@ -15,7 +15,10 @@ export function seededRandom(seed: string): Random {
   const nextBlock = (): Uint8Array => {
     const counter = String(blocks++);
     // Allocating the message takes longer than hashing it, so only its counter is replaced.
-    if (counter.length > digits) [message, digits] = [utf8(`${seed} ${counter}`), counter.length];
+    if (counter.length > digits) {
+      message = utf8(`${seed} ${counter}`);
+      digits = counter.length;
+    }
     for (let at = 0; at < digits; at++) message[message.length - digits + at] = counter.charCodeAt(at);
     return sha256(message);
   };

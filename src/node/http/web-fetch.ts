@@ -95,7 +95,7 @@ const webAssembly = {
 };
 
 /**
- * Undici keeps little besides its agent, and evaluating it anew takes longer than a short run. So a copy serves a later process if these
+ * Undici keeps little besides its agent, and evaluating it again takes longer than a short run. So a copy serves a later process if these
  * variables could be given their first values.
  */
 const RESETS: readonly (readonly [declaration: string, reset: string])[] = [

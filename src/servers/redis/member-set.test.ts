@@ -10,8 +10,10 @@ const steps = fc.array(fc.tuple(fc.constantFrom('add', 'add', 'add', 'delete', '
 test('it keeps the order of a Set, and pops the members that a copy would give', () => {
   fc.assert(
     fc.property(steps, fc.nat(), (changes, seed) => {
-      const [set, plain] = [new MemberSet(['a', 'b']), new Set(['a', 'b'])];
-      const [random, sameRandom] = [seededRandom(seed), seededRandom(seed)];
+      const set = new MemberSet(['a', 'b']);
+      const plain = new Set(['a', 'b']);
+      const random = seededRandom(seed);
+      const sameRandom = seededRandom(seed);
       for (const [change, number] of changes) {
         if (change === 'pop') {
           const expected = sample([...plain], number % 3, sameRandom);

@@ -204,8 +204,12 @@ export class Timeout extends Handle {
   rearm(micros: number): void {
     this.pending?.cancel();
     const taker = this.#setIn === currentRun() ? undefined : running();
-    if (taker !== undefined)
-      [this.#ambient, this.#deadline, this.#setIn, this.#number] = [taker, new Deadline(taker), currentRun(), undefined];
+    if (taker !== undefined) {
+      this.#ambient = taker;
+      this.#deadline = new Deadline(taker);
+      this.#setIn = currentRun();
+      this.#number = undefined;
+    }
     this.#arm(micros);
   }
 
