@@ -261,3 +261,12 @@ test('in a journal of the rule before 0.11.0, a failure stays only if a call has
   const begunAgain = { ...done, undone: 1 };
   expect(upgradedJournal([begunAgain, refused, canceled])).toEqual([begunAgain, failed, { ...failed, undone: 1 }]);
 });
+
+test('a call without an argument is the call with null', async () => {
+  const noting = async (pay, isFirst) => {
+    await pay('ann', 30);
+    await pay('ann', isFirst ? null : undefined, 'note');
+    if (isFirst) await hang();
+  };
+  expect(await twice(noting)).toBe('ok 30 0');
+});
