@@ -193,11 +193,15 @@ class CallsTakeTheirTimeChecker implements Checker {
       case 'rollback':
         // A repeat sends a new call as a read. If that would write, it first waits for a missing read, and then for a missing effect.
         return body.reason === 'would-write' && time.isCalledByRepeat === true ? progress(2 * TURN_WAIT_MICROS) : undefined;
+      case 'request.answer':
+        // A call can time out in the mailbox, where no run ends for it.
+        return body.outcome === 'timeout' ? progress(PAUSE_MICROS) : undefined;
       case 'request.duplicate':
         return body.how === 'stored' ? progress() : undefined;
       case 'invoke.end':
         time.ended = undefined;
-        for (const one of time.runs.values()) if (one.hasLeftSteps === true && body.codeRuns !== true) one.until = 0;
+        for (const one of time.runs.values())
+          if (one.hasLeftSteps === true && body.codeRuns !== true) one.until = Math.min(one.until, event.at + this.#stepMicros);
         return STORE_FAILURES.has(body.outcome) ? undefined : progress(body.outcome === 'ok' ? 0 : PAUSE_MICROS);
       case 'forward': {
         // Without a failover, each node begins to watch the lease of a lost owner only when one of its calls needs the actor.
@@ -265,6 +269,7 @@ export const callsTakeTheirTime: Invariant<AnyBody> = {
     'rollback',
     'claim.release-fail',
     'operation.interrupt',
+    'request.answer',
     'request.duplicate',
     'migrate.prepare',
     'primary.takeover',

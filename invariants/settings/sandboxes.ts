@@ -114,11 +114,19 @@ const slotsAreReturned: Rule = {
   unit: 'other',
   start(facts, setting, direction) {
     const busy = new Set<string>();
+    // The call of a dropped activation may end while that of the next one has the sandbox.
+    const latestTokens = new Map<string, number>();
     return deadline({
       what: this.what,
       isAction: true,
-      from: { 'invoke.end': ({ actor }, event) => (busy.has(localKey(event, actor)) ? localKey(event, actor) : undefined) },
+      from: {
+        'invoke.end'({ actor, token }, event) {
+          const key = localKey(event, actor);
+          return busy.has(key) && latestTokens.get(key) === token ? key : undefined;
+        },
+      },
       until: {
+        'invoke.start': ({ actor, token }, event) => void latestTokens.set(localKey(event, actor), token),
         'sandbox.change'({ actor, to }, event) {
           const key = localKey(event, actor ?? '');
           if (to === 'running' || to === 'failed') busy.add(key);
