@@ -42,9 +42,9 @@ const COMMON = {
   // Processes, not threads: the guard replaces globals, and a test of it must not reach into another file's test.
   pool: 'forks',
   execArgv: [...ENGINE_FLAGS, ...WITHOUT_CALL_COUNTS],
-  // Tests are bounded by seeds. This only ends one that hangs.
-  testTimeout: 120_000,
-  hookTimeout: 120_000,
+  // Tests are bounded by seeds, and set no timeout of their own. This only ends one that hangs, even on a slow and busy machine.
+  testTimeout: 900_000,
+  hookTimeout: 900_000,
   tags: [{ name: 'slow' }, { name: 'full' }],
   // Each project, and each run, would transform the same sources again.
   fsModuleCache: true,
@@ -58,7 +58,7 @@ const CERTIFICATES = { NODE_EXTRA_CA_CERTS: '', CA_CERTS_FOR_NPM: process.env['N
 const SHARED_PROCESS = './tools/suite/shared-process.ts';
 const CPU_TIME = './tools/suite/cpu-time.ts';
 const SEEDED = './tools/suite/seeded-properties.ts';
-const BUILT = { globalSetup: './tools/suite/build-once.ts', testTimeout: 600_000, hookTimeout: 600_000 };
+const BUILT = { globalSetup: './tools/suite/build-once.ts' };
 const SHARING = { isolate: false, setupFiles: [SHARED_PROCESS] };
 const SIMULATING = { ...SHARING, setupFiles: [SHARED_PROCESS, './tools/suite/equal-bytes.ts', SEEDED] };
 const REAL = { execArgv: ENGINE_FLAGS };

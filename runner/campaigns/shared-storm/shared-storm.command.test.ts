@@ -22,9 +22,6 @@ const PLAIN = [...STORM, '--no-shrink'];
 /** Redis can answer within a millisecond, so a budget of 1 ms may let a batch begin. */
 const NO_TIME = ['--budget', '1us'];
 const LOOK_EVERY_MS = 20;
-const HOOK_MS_MAX = 120_000;
-/** Shrinking tries hundreds of runs. */
-const SHRINKING_MS_MAX = 300_000;
 
 let folder: string;
 beforeAll(() => {
@@ -77,17 +74,16 @@ const NAME = hasRedis ? 'with a redis-server' : 'SKIPPED, since no redis-server 
 
 describe.skipIf(!hasRedis)(NAME, () => {
   let server: RedisServer;
-  let local: StormReport;
-  beforeAll(async () => {
-    local = reportOf(await kelpie(...STORM));
-  }, HOOK_MS_MAX);
+  let local: Promise<StormReport> | undefined;
+  /** The same storm without a queue. */
+  const localReport = () => (local ??= kelpie(...STORM).then(reportOf));
   beforeEach(async () => {
     server = await startRedis();
-  }, HOOK_MS_MAX);
+  });
   afterEach(async () => {
     for (const one of lookers.splice(0)) one.disconnect();
     await server.kill();
-  }, HOOK_MS_MAX);
+  });
   const lookers: Redis[] = [];
   /** A client that reads the content of the server. */
   function looking(): Redis {
@@ -98,12 +94,11 @@ describe.skipIf(!hasRedis)(NAME, () => {
 
   test('two processes share one storm, and each gives the complete report; each failure is shrunk once', {
     tags: 'full',
-    timeout: SHRINKING_MS_MAX,
   }, async () => {
     const shared = [...STORM, '--queue', server.url];
     const ended = await Promise.all(['first', 'second'].map((out) => kelpie(...shared, '--out', out)));
     for (const { code, stderr } of ended) expect({ code, stderr }).toEqual({ code: 1, stderr: '' });
-    for (const one of ended) expect(bare(reportOf(one))).toEqual(bare(local));
+    for (const one of ended) expect(bare(reportOf(one))).toEqual(bare(await localReport()));
     const [machines, others] = ended.map((one) => reportOf(one).machines);
     expect(others).toEqual(machines);
     expect(machines?.map(({ runs }) => runs).reduce((sum, runs) => sum + runs, 0)).toBe(SEEDS);
@@ -111,7 +106,7 @@ describe.skipIf(!hasRedis)(NAME, () => {
     const small = ['first', 'second'].flatMap((out) =>
       readdirSync(join(folder, out, 'failures')).filter((name) => name.endsWith('.min.json')),
     );
-    expect(small.length).toBe(local.failures.flatMap(({ causes = [null] }) => causes).length);
+    expect(small.length).toBe((await localReport()).failures.flatMap(({ causes = [null] }) => causes).length);
 
     const before = readFileSync(join(folder, 'first', 'report.json'), 'utf8');
     expect((await kelpie('report', 'first', '--json')).stdout).toBe(before);
@@ -131,7 +126,7 @@ describe.skipIf(!hasRedis)(NAME, () => {
     // A late machine gets all results, and has nothing to run.
     const late = await kelpie(...shared);
     expect(late.code).toBe(1);
-    expect(bare(reportOf(late))).toEqual(bare(local));
+    expect(bare(reportOf(late))).toEqual(bare(await localReport()));
     expect(reportOf(late)).toMatchObject({ machines, seedsPerSecond: 0 });
 
     const redis = looking();
@@ -153,7 +148,7 @@ describe.skipIf(!hasRedis)(NAME, () => {
     await dying.ended;
     expect(positionsIn('dying').length).toBeLessThan(SEEDS);
     const heir = await kelpie(...PLAIN, '--queue', server.url, '--out', 'heir');
-    expect(bare(reportOf(heir))).toEqual(bare(local));
+    expect(bare(reportOf(heir))).toEqual(bare(await localReport()));
     expect(positionsIn('heir').sort((a, b) => a - b)).toEqual(everyPosition);
     const runs = reportOf(heir).machines?.map((one) => one.runs) ?? [];
     expect(runs.reduce((sum, one) => sum + one, 0)).toBe(SEEDS);
@@ -175,7 +170,7 @@ describe.skipIf(!hasRedis)(NAME, () => {
       await kelpie(...PLAIN, '--queue', server.url, '--out', 'leaving', '--resume'),
     ];
     expect(reportOf(over)).toMatchObject({ stopped: 'budget', seeds: reportOf(left).seeds });
-    expect(bare(reportOf(whole))).toEqual(bare(local));
+    expect(bare(reportOf(whole))).toEqual(bare(await localReport()));
     expect(positionsIn('leaving').sort((a, b) => a - b)).toEqual(everyPosition);
   });
 
@@ -213,11 +208,11 @@ describe.skipIf(!hasRedis)(NAME, () => {
 
     server = await startRedis(['--requirepass', 's3cret'], server.port);
     const resumed = await kelpie(...storm, '--resume');
-    expect(bare(reportOf(resumed))).toEqual(bare(local));
+    expect(bare(reportOf(resumed))).toEqual(bare(await localReport()));
     expect(positionsIn('kept').sort((a, b) => a - b)).toEqual(everyPosition);
     // The new server has all results too.
     const other = await kelpie(...PLAIN, '--queue', `redis://:s3cret@127.0.0.1:${server.port}`);
-    expect(bare(reportOf(other))).toEqual(bare(local));
+    expect(bare(reportOf(other))).toEqual(bare(await localReport()));
   });
 
   test('a storm that was deleted is reported', { tags: 'full' }, async () => {
