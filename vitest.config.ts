@@ -1,6 +1,7 @@
 import { defineConfig, type TestProjectConfiguration } from 'vitest/config';
 import { BUSY_PROCESS_FLAGS, YOUNG_MB } from './runner/runs/engine-flags.js';
 import { WITHOUT_CALL_COUNTS } from './src/servers/postgres/engine/compiler-flags.js';
+import { canAffect } from './tools/suite/affected.js';
 import { CostliestFiles } from './tools/suite/costliest-files.js';
 import { NoSkips } from './tools/suite/skips.js';
 import { mayHaveTests, needsOwnProcess, testFiles, type Tier, tierOfFile } from './tools/suite/tiers.js';
@@ -16,6 +17,9 @@ const BENCH_TEST = 'bench/benches.command.test.ts';
 const REAL_TESTS = /^(?:src\/real|src\/kelpie\/hosting|runner\/real-node)\//;
 
 const FILES = testFiles(import.meta.dirname);
+/** Set by `.ci/run --since`. */
+const CHANGED = process.env['KELPIE_DST_CHANGED'] ?? 'all';
+const UNAFFECTED_FILES = FILES.filter((file) => CHANGED !== 'all' && !canAffect(CHANGED.split(' '), file)).map(({ path }) => path);
 const SLOW_FILES = FILES.filter(({ source }) => tierOfFile(source) !== 'quick').map(({ path }) => path);
 const ISOLATED_FILES = FILES.filter(({ source }) => needsOwnProcess(source)).map(({ path }) => path);
 const MAY_SHARE = FILES.filter(({ source }) => !needsOwnProcess(source));
@@ -99,7 +103,7 @@ function configurationsOf(mode: string): TestProjectConfiguration[] {
   const projects = projectsOf(mode);
   return projects.map((project, nth) => {
     const taken = projects.slice(0, nth).flatMap(({ include }) => include);
-    const exclude = ['**/node_modules/**', 'dist/**', ...otherTiers, ...taken];
+    const exclude = ['**/node_modules/**', 'dist/**', ...otherTiers, ...UNAFFECTED_FILES, ...taken];
     const setupFiles = [CPU_TIME, ...('setupFiles' in project ? project.setupFiles : [])];
     return { plugins: [threadPlugin()], test: { ...COMMON, ...project, ...selection, env, exclude, setupFiles } };
   });
