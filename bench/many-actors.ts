@@ -148,5 +148,5 @@ async function rowsOf(sizes: readonly number[], config: KelpieConfig, settleMill
   return rows;
 }
 
-/** The table in `docs/reference/kelpie-runtime.md`. It takes a few minutes. */
+/** The table in `docs/reference/kelpie-operations.md`. It takes a few minutes. */
 export const manyActors = (): Promise<BenchRow[]> => rowsOf([1_000, 10_000], DEFAULT_CONFIG, 12_000);

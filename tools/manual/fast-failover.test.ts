@@ -4,7 +4,7 @@ import { FAST_FAILOVER } from '../../scenarios/shared/builders/fast-failover.js'
 import { ATTEMPT_MICROS } from '../../scenarios/shared/builders/kelpie-system.js';
 
 test('the manual recommends the settings that storms and the benchmark use', () => {
-  const [, section = ''] = readFileSync(new URL('../../docs/reference/kelpie-runtime.md', import.meta.url), 'utf8').split(
+  const [, section = ''] = readFileSync(new URL('../../docs/reference/kelpie-operations.md', import.meta.url), 'utf8').split(
     '### Fast failover',
   );
   expect(JSON.parse(`{${/```json\n([^`]*)```/.exec(section)?.[1]}}`)).toEqual({ kelpie: FAST_FAILOVER });

@@ -1,4 +1,4 @@
-/** The settings that docs/reference/kelpie-runtime.md recommends for a failover within ten seconds. */
+/** The settings that docs/reference/kelpie-operations.md recommends for a failover within ten seconds. */
 import { DEFAULT_CONFIG, type KelpieConfig } from '../../../src/kelpie/settings/config.js';
 import { SECOND } from '../../../src/core/time.js';
 import type { KelpieKnobs } from './kelpie-system.js';
