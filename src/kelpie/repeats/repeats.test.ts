@@ -30,7 +30,7 @@ async function twice(code) {
       },
       repay: (ctx, amount) => (ctx.state.n += amount),
       note: (ctx) => (ctx.state.isNoted = true),
-      work: (ctx) => code((id, argument, operation = 'pay') => ctx.call(labActor(id), operation, argument), isFirst),
+      work: (ctx) => code((id, argument, operation = 'pay') => ctx.call(labActor(id), operation, argument), isFirst, ctx),
     },
     async script(stage) {
       const first = stage.call('teller', 'work', null, { ...KEY, deadlineMicros: 2 * SECOND });
@@ -269,4 +269,14 @@ test('a call without an argument is the call with null', async () => {
     if (isFirst) await hang();
   };
   expect(await twice(noting)).toBe('ok 30 0');
+});
+
+test('a repeat that has stopped waiting for the earlier order keeps its random values after a new read', async () => {
+  const reading = async (pay, isFirst, ctx) => {
+    const read = pay('cleo', null, 'get');
+    if (!isFirst) await read.then(() => pay('dora', null, 'get'));
+    await pay('ann', ctx.random.int(1_000_000), 'note');
+    await (isFirst ? hang() : read);
+  };
+  expect(await twice(reading)).toBe('ok 0 0');
 });
