@@ -2,7 +2,8 @@
  * Checks a long history in threads. Its keys are independent, so each thread searches some of them. The keys are always divided in the same
  * way, so the verdict does not depend on the machine.
  */
-import { Tinypool } from 'tinypool';
+import { availableParallelism } from 'node:os';
+import { getHeapStatistics } from 'node:v8';
 import type { Checked, Invocation } from '../../src/checkers/histories/history.js';
 import {
   checkHistory,
@@ -11,7 +12,9 @@ import {
   type HistoryModelName,
   ordinarySteps,
 } from '../../src/checkers/histories/history-models.js';
-import { availableParallelism } from 'node:os';
+import { WatchedPool } from '../runs/watched-pool.js';
+
+const WORKER = new URL('history-worker.js', import.meta.url);
 
 /** Each round starts again with so many times the steps, so a hard share does not delay a wrong one for long. */
 const ROUND_FACTOR = 16;
@@ -25,6 +28,12 @@ export interface ShareOrder {
 }
 
 export type ShareAnswer = Exclude<Checked['result'], { readonly verdict: 'no' }> | { readonly verdict: 'no' };
+
+async function search(pool: WatchedPool, order: ShareOrder): Promise<ShareAnswer> {
+  const attempt = await pool.run<ShareOrder, ShareAnswer>(WORKER, order);
+  if (attempt.kind === 'died') throw new Error(`a thread died while it checked '${order.file}'`);
+  return attempt.answer;
+}
 
 /** As `checkHistory`. Each share of the keys may take `stepsMax` in the last round. */
 export async function checkInThreads(
@@ -40,19 +49,15 @@ export async function checkInThreads(
   const divided = divideHistory(model, file, invocations, SHARES);
   if (divided.shares.length < 2) return checkHistory(model, file, invocations, bounds);
   const own = { ...bounds, isIndependent: divided.isIndependent };
-  const threads = Math.min(availableParallelism(), divided.shares.length);
-  const pool = new Tinypool({ filename: new URL('history-worker.js', import.meta.url).href, minThreads: threads, maxThreads: threads });
+  const workers = Math.min(availableParallelism(), divided.shares.length);
+  // A search is bounded by its steps, and may take as much memory as in the main thread.
+  const pool = new WatchedPool({ workers, hangTimeoutMs: Infinity, heapMbMax: getHeapStatistics().heap_size_limit / 2 ** 20 }, 'none');
   try {
     let open = divided.shares;
     let steps = 0;
     for (let stepsMax = stepsAlone; ; stepsMax = Math.min(bounds.stepsMax, stepsMax * ROUND_FACTOR)) {
       const running = open.map((share) => {
-        const answer = pool.run({
-          model,
-          file,
-          invocations: share,
-          bounds: { ...own, stepsMax },
-        } satisfies ShareOrder) as Promise<ShareAnswer>;
+        const answer = search(pool, { model, file, invocations: share, bounds: { ...own, stepsMax } });
         // Those behind the first failure are ended with the pool.
         answer.catch(() => undefined);
         return { share, answer };
@@ -74,6 +79,6 @@ export async function checkInThreads(
       open = undecided.map(({ share }) => share);
     }
   } finally {
-    await pool.destroy();
+    await pool.end();
   }
 }

@@ -1,11 +1,10 @@
 /** How the thread of a watched pool begins an order to run cases. */
-import { keepAlive, startOrder } from './pool-thread.js';
+import { keepAlive } from './pool-thread.js';
 import type { Catalogue } from '../../src/core/catalogue.js';
-import type { BatchProgressBuffers } from './batch-progress.js';
+import type { Progress } from './progress.js';
 import { loadCatalogue, progressReporter, type Refusal, type Watching } from './simulate-case.js';
 
 export interface Order {
-  readonly batchProgress: BatchProgressBuffers;
   /** A module that exports `catalogue`. */
   readonly catalogueUrl: string;
 }
@@ -17,10 +16,9 @@ export interface OpenOrder {
 }
 
 /** Loads the catalogue, and tells the watchdog that the order's one run begins. */
-export async function openOrder(order: Order): Promise<OpenOrder | Refusal> {
-  const batchProgress = startOrder(order.batchProgress);
+export async function openOrder(order: Order, progress: Progress): Promise<OpenOrder | Refusal> {
   const catalogue = await loadCatalogue(order.catalogueUrl);
   if (typeof catalogue === 'string') return catalogue;
-  batchProgress.begin(0);
-  return { catalogue, watching: { onProgress: progressReporter(batchProgress.progress), keepAlive } };
+  progress.begin(0);
+  return { catalogue, watching: { onProgress: progressReporter(progress), keepAlive } };
 }

@@ -1,7 +1,5 @@
 /** Prepares a thread of a watched pool. Loaded first, before any program under test. */
 import { modulesSoFar } from '../../src/node/loader/module-count.js';
-import { BatchProgress, type BatchProgressBuffers } from './batch-progress.js';
-import { preparation } from './progress.js';
 import { catchOutput } from '../output/program-output.js';
 
 catchOutput();
@@ -21,9 +19,6 @@ export async function withStacks<T>(run: () => Promise<T>): Promise<T> {
   }
 }
 
-let batchProgress: BatchProgress | undefined;
-process.on('exit', () => batchProgress?.exit());
-
 /** A world stays in memory for this many runs. Each one that is kept for long costs the garbage collector time. */
 const RUNS_PER_KEPT_WORLD = 32;
 /** A world holds the modules of every process that it has started, killed ones included. With more on average, none is kept. */
@@ -39,11 +34,4 @@ export function keepAlive(world: object): void {
   if (modulesSoFar() > MODULES_PER_KEPT_WORLD_MAX * (runs + 1)) keptWorlds.length = 0;
   else if (runs % RUNS_PER_KEPT_WORLD === 0) keptWorlds[(runs / RUNS_PER_KEPT_WORLD) % 2] = world;
   runs++;
-}
-
-/** Reports the progress of an order in these buffers, which the watchdog reads. */
-export function startOrder(buffers: BatchProgressBuffers): BatchProgress {
-  batchProgress = new BatchProgress(buffers);
-  preparation.progress = batchProgress.progress;
-  return batchProgress;
 }

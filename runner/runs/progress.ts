@@ -13,7 +13,14 @@ export interface Position {
 }
 
 const NODE_UNITS_MAX = 64;
-const NUMBERS = 5;
+/** Indexes of the shared numbers. */
+const EVENTS = 0;
+const SIM_MICROS = 1;
+const NODE_LENGTH = 2;
+const HAS_BEGUN = 3;
+const ADVANCES = 4;
+const RUNS = 5;
+const NUMBERS = 6;
 
 /** Both threads have one with the same buffer. The watchdog may read a half-written position, which does no harm because it reads again. */
 export class Progress {
@@ -30,30 +37,50 @@ export class Progress {
 
   /** Called before every event, so it allocates nothing. A repeated number means that work within that event has advanced. */
   write(events: number, simMicros: Micros, node: NodeId): void {
-    if (events !== 0 && events === this.#numbers[0]) this.#numbers[4] = this.advances + 1;
-    this.#numbers[0] = events;
-    this.#numbers[1] = simMicros;
+    if (events !== 0 && events === this.#numbers[EVENTS]) this.#numbers[ADVANCES] = this.#at(ADVANCES) + 1;
+    this.#numbers[EVENTS] = events;
+    this.#numbers[SIM_MICROS] = simMicros;
     if (node === this.#lastNode) return;
     this.#lastNode = node;
     const length = Math.min(node.length, NODE_UNITS_MAX);
     for (let i = 0; i < length; i++) this.#node[i] = node.charCodeAt(i);
-    this.#numbers[2] = length;
-    this.#numbers[3] = 1;
+    this.#numbers[NODE_LENGTH] = length;
+    this.#numbers[HAS_BEGUN] = 1;
+  }
+
+  /** Called by the worker of a pool before each run of an order; `nth` counts from 0. */
+  begin(nth: number): void {
+    this.write(0, 0, '');
+    this.#numbers[RUNS] = nth + 1;
+  }
+
+  /** The current run of the order, or -1 before the first call of `begin`. */
+  get nth(): number {
+    return this.#at(RUNS) - 1;
   }
 
   /** Whether any run has begun, such as the one that prepares a simulation. */
   get hasBegun(): boolean {
-    return this.#numbers[3] === 1;
+    return this.#at(HAS_BEGUN) === 1;
   }
 
   /** How often work has advanced within an event, such as the search of a checker. */
   get advances(): number {
-    return this.#numbers[4] ?? 0;
+    return this.#at(ADVANCES);
+  }
+
+  /** One of these changes whenever the thread makes progress. */
+  steps(): readonly number[] {
+    return [this.#at(RUNS), this.#at(EVENTS), this.#at(ADVANCES)];
   }
 
   read(): Position {
-    const [events = 0, simMicros = 0, length = 0] = this.#numbers;
-    return { events, simMicros, node: String.fromCharCode(...this.#node.subarray(0, length)) };
+    const node = String.fromCharCode(...this.#node.subarray(0, this.#at(NODE_LENGTH)));
+    return { events: this.#at(EVENTS), simMicros: this.#at(SIM_MICROS), node };
+  }
+
+  #at(index: number): number {
+    return this.#numbers[index] ?? 0;
   }
 }
 

@@ -1,5 +1,4 @@
-/** The thread that runs one case: it loads the catalogue, simulates, and posts the result. It may then stay as a `KeptThread`. Only `run-case.ts` starts it. */
-import { parentPort, workerData } from 'node:worker_threads';
+/** The worker of `run-case.ts`: it loads the catalogue, simulates one case, and returns all that is known about the run. */
 import type { Overview } from '../../reports/overview/overview.js';
 import type { Printed } from '../../src/core/printed-output.js';
 import type { Case, Run } from '../../src/core/run.js';
@@ -12,11 +11,10 @@ import { type Discoveries, discoveries } from '../cases/discoveries.js';
 import { loadProject } from '../cases/project.js';
 import type { LateTracker } from '../spec-checking/conformance/tracker.js';
 import { DamagedGraph, packagedTrackers } from '../spec-checking/conformance/trackers.js';
-import type { CaseOrder } from './case-pool-worker.js';
 import { overviewWatch } from './overview-watch.js';
-import { preparation, Progress } from './progress.js';
+import type { Progress } from './progress.js';
 import { watchLongEvents } from './recording/endless-calls.js';
-import { loadCatalogue, type Refusal, simulateCase, type Watching, progressReporter } from './simulate-case.js';
+import { loadCatalogue, type Refusal, simulateCase, type Watching, progressReporter, useTrackers } from './simulate-case.js';
 import { startMeasuring } from './work.js';
 import { catchOutput } from '../output/program-output.js';
 import type { Catalogue } from '../../src/core/catalogue.js';
@@ -31,11 +29,19 @@ export interface WorkOrder {
   readonly overview?: boolean;
   /** The run is known to hang in this event of the kernel. From there on, the trace is posted as it grows. */
   readonly hangsIn?: number | undefined;
-  readonly progress: SharedArrayBuffer;
 }
 
-export type FromWorker =
+/** What the worker sends before its result. */
+export type Notice =
   | { readonly kind: 'drawn'; readonly run: Case; readonly discoveries: Discoveries }
+  /** The next part of the trace. See `WorkOrder.hangsIn`. */
+  | { readonly kind: 'traced'; readonly events: readonly TraceEvent[] }
+  /** The current event lasts long, and makes calls of I/O. */
+  | { readonly kind: 'calling'; readonly sentence: string };
+
+type Notify = (notice: Notice) => void;
+
+export type WorkResult =
   | {
       readonly kind: 'simulated';
       readonly run: Run;
@@ -44,41 +50,29 @@ export type FromWorker =
       readonly output: readonly Printed[];
       readonly overview?: Overview;
       readonly refusal?: string;
-      /** The address of its catalogue, if it goes on to take orders for reruns. */
-      readonly staysWith?: string;
+      /** The URL of its catalogue, if the thread can make further runs. The modules of a user's program may have kept state. */
+      readonly reusableWith?: string;
     }
-  /** The next part of the trace. See `WorkOrder.hangsIn`. */
-  | { readonly kind: 'traced'; readonly events: readonly TraceEvent[] }
-  /** The current event lasts long, and makes calls of I/O. */
-  | { readonly kind: 'calling'; readonly sentence: string }
   /** The catalogue does not have the parts of the case, or the package is damaged. */
   | { readonly kind: 'refused'; readonly reason: string };
 
-const order = workerData as WorkOrder;
 catchOutput();
-const progress = new Progress(order.progress);
-preparation.progress = progress;
-const stopWatching = watchLongEvents(
-  () => progress.read().events,
-  (sentence) => parentPort?.postMessage({ kind: 'calling', sentence } satisfies FromWorker),
-);
 
 interface Loaded {
   readonly run: Case;
   readonly catalogue: Catalogue | Refusal;
-  readonly trackers?: readonly LateTracker[];
   readonly isBuiltIn?: boolean;
 }
 
 /** Any error ends the worker before it has a case. */
-async function drawn(asked: AskedCase): Promise<Loaded> {
+async function drawn(asked: AskedCase, notify: Notify): Promise<Loaded> {
   expectRuns(1);
   const project = await loadProject(asked.project);
   const { catalogue } = project;
-  const trackers = packagedTrackers(catalogue.mappings ?? []).map(madeOnce);
+  useTrackers(packagedTrackers(catalogue.mappings ?? []).map(madeOnce));
   const run = drawAsked(asked, project);
-  parentPort?.postMessage({ kind: 'drawn', run, discoveries: discoveries() } satisfies FromWorker);
-  return { run, catalogue, trackers, isBuiltIn: project.workers.catalogueUrl === BUILT_IN_URL };
+  notify({ kind: 'drawn', run, discoveries: discoveries() });
+  return { run, catalogue, isBuiltIn: project.workers.catalogueUrl === BUILT_IN_URL };
 }
 
 function madeOnce(late: LateTracker): LateTracker {
@@ -86,18 +80,11 @@ function madeOnce(late: LateTracker): LateTracker {
   return { mapping: late.mapping, make: () => (made ??= late.make()) };
 }
 
-/** An error of a rerun ends the thread, as an unhandled rejection. */
-function takeReruns(trackers: Loaded['trackers']): void {
-  parentPort?.on('message', (rerun: CaseOrder) => {
-    void import('./case-pool-worker.js').then(async ({ judge }) => parentPort?.postMessage(await judge(rerun, trackers)));
-  });
-}
-
-function postingTrace(hangsIn: number): Pick<Watching, 'onProgress' | 'onRecorded'> {
+function postingTrace(hangsIn: number, progress: Progress, notify: Notify): Pick<Watching, 'onProgress' | 'onRecorded'> {
   const unposted: TraceEvent[] = [];
   let isHanging = false;
   let posts = 0;
-  const post = (): void => unguarded(() => parentPort?.postMessage({ kind: 'traced', events: unposted.splice(0) } satisfies FromWorker));
+  const post = (): void => unguarded(() => notify({ kind: 'traced', events: unposted.splice(0) }));
   return {
     onProgress(events, simMicros, node) {
       progress.write(events, simMicros, node);
@@ -112,15 +99,13 @@ function postingTrace(hangsIn: number): Pick<Watching, 'onProgress' | 'onRecorde
   };
 }
 
-async function perform(work: WorkOrder['work']): Promise<FromWorker> {
+async function perform(order: WorkOrder, progress: Progress, notify: Notify): Promise<WorkResult> {
+  const { work } = order;
   // Only a recorded run names lines of code.
   if (order.record) process.setSourceMapsEnabled(true);
-  const {
-    run,
-    catalogue,
-    isBuiltIn = false,
-    ...own
-  }: Loaded = 'asked' in work ? await drawn(work.asked) : { run: work.run, catalogue: await loadCatalogue(work.catalogueUrl) };
+  const loaded: Loaded =
+    'asked' in work ? await drawn(work.asked, notify) : { run: work.run, catalogue: await loadCatalogue(work.catalogueUrl) };
+  const { run, catalogue } = loaded;
   if (typeof catalogue === 'string') return { kind: 'refused', reason: catalogue };
   const scenario = catalogue.scenarios.find(({ id }) => id === run.scenario);
   const watch = order.overview === true && scenario !== undefined ? overviewWatch(scenario, catalogue) : undefined;
@@ -128,18 +113,15 @@ async function perform(work: WorkOrder['work']): Promise<FromWorker> {
   const workOf = startMeasuring();
   // An error here is a failed assertion of the simulator. It ends the worker and becomes the verdict of this case.
   const simulated = await simulateCase(run, catalogue, {
-    ...own,
     ...(watch && { listeners: [watch.listener] }),
     record: order.record,
     ...(order.keepsOutput && { onOutput: (printed: Printed) => void output.push(printed) }),
     onProgress: progressReporter(progress),
-    ...(order.hangsIn !== undefined && postingTrace(order.hangsIn)),
+    ...(order.hangsIn !== undefined && postingTrace(order.hangsIn, progress, notify)),
   });
   if (typeof simulated === 'string') return { kind: 'refused', reason: simulated };
   const overview = simulated.run.verdict === 'pass' ? watch?.overviewOf(simulated.run) : undefined;
   const { refusal } = simulated;
-  const stays = isBuiltIn && simulated.run.verdict !== 'pass';
-  if (stays) takeReruns(own.trackers);
   return {
     kind: 'simulated',
     run: simulated.run,
@@ -149,16 +131,21 @@ async function perform(work: WorkOrder['work']): Promise<FromWorker> {
     output: output.map((printed) => ({ ...printed, text: withoutSecrets(printed.text) })),
     ...(overview && { overview }),
     ...(refusal && { refusal }),
-    ...(stays && { staysWith: BUILT_IN_URL.href }),
+    ...(loaded.isBuiltIn === true && { reusableWith: BUILT_IN_URL.href }),
   };
 }
 
-const message = await perform(order.work).catch((error: unknown): FromWorker => {
-  if (error instanceof DamagedGraph) return { kind: 'refused', reason: error.message };
-  throw error;
-});
-// `KeptThread` would take a further message for the result of a rerun.
-stopWatching();
-// The thread may be terminated after this message, and output waits here until the main thread asks for it.
-await new Promise((resolve) => process.stderr.write('', resolve));
-parentPort?.postMessage(message);
+export default async function runOne(order: WorkOrder, progress: Progress, notify: Notify): Promise<WorkResult> {
+  const stopWatching = watchLongEvents(
+    () => progress.read().events,
+    (sentence) => notify({ kind: 'calling', sentence }),
+  );
+  try {
+    return await perform(order, progress, notify);
+  } catch (error) {
+    if (error instanceof DamagedGraph) return { kind: 'refused', reason: error.message };
+    throw error;
+  } finally {
+    stopWatching();
+  }
+}

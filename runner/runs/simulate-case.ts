@@ -54,8 +54,6 @@ export type Watching = Pick<
      * used again.
      */
     readonly newObservers?: () => Pick<SimulateOptions, 'listeners' | 'onStep'>;
-    /** In place of the trackers that all runs of this thread share. */
-    readonly trackers?: readonly LateTracker[];
     /** What is wanted of TLC, if the run needs it. With `later`, the caller gets the `steps`, to have those of many runs judged at once. */
     readonly tlc?: 'reasons' | 'verdict' | 'later';
     /** Gets each event of a recorded run as it happens. */
@@ -69,6 +67,13 @@ const INVARIANT_BATCH = 2_048;
 /** With fewer invariants than this, batches save no time. */
 const BATCHED_MIN = 10;
 
+let packaged: readonly LateTracker[] | undefined;
+
+/** All later runs of this thread use these, instead of loading every state graph. */
+export function useTrackers(trackers: readonly LateTracker[]): void {
+  packaged = trackers;
+}
+
 export interface SimulatedCase extends Simulated {
   readonly conformance: Conformance;
   readonly steps?: readonly SpecSteps[];
@@ -81,7 +86,7 @@ export interface SimulatedCase extends Simulated {
 export async function simulateCase(
   run: Case,
   catalogue: Catalogue,
-  { judged = true, batched = false, newObservers, trackers: own, tlc = 'reasons', skipsPaths = false, onRecorded, ...watching }: Watching,
+  { judged = true, batched = false, newObservers, tlc = 'reasons', skipsPaths = false, onRecorded, ...watching }: Watching,
 ): Promise<SimulatedCase | Refusal> {
   const scenario = catalogue.scenarios.find(({ id }) => id === run.scenario);
   if (scenario === undefined) return `there is no scenario '${run.scenario}'`;
@@ -92,7 +97,7 @@ export async function simulateCase(
     ({ module }) => scenario.withoutSpecs?.includes(module) !== true,
   );
   const ways =
-    own?.filter(({ mapping }) => mappings.includes(mapping)).map((tracker) => ({ mapping: tracker.mapping, tracker })) ??
+    packaged?.filter(({ mapping }) => mappings.includes(mapping)).map((tracker) => ({ mapping: tracker.mapping, tracker })) ??
     (await waysOf(mappings));
   const once = async (invariantBatch: number): Promise<Simulated & { readonly specs: RunSpecs }> => {
     const specs = new RunSpecs(ways, { ...run, skipsPaths });

@@ -2,32 +2,52 @@
 // @own-process It mocks modules.
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { CHECKS_PER_TIMEOUT, LOADING_MS_MAX, WALL_FACTOR } from './stall.js';
-import { BatchProgress, type BatchProgressBuffers } from './batch-progress.js';
+import { Progress } from './progress.js';
+import type { FromThread, Task } from './thread-entry.js';
 import { WatchedPool } from './watched-pool.js';
 
-interface Task {
-  readonly batchProgress: BatchProgressBuffers;
-  readonly signal: AbortSignal;
+interface Begun {
+  readonly progress: Progress;
+  isEnded: boolean;
   answer(value: string): void;
 }
 
-const begun = vi.hoisted(() => [] as Task[]);
+const begun = vi.hoisted(() => [] as Begun[]);
 
-vi.mock('tinypool', () => ({
-  Tinypool: class {
-    on(): void {}
-    destroy(): void {}
-    run(
-      { order: { batchProgress } }: { readonly order: { readonly batchProgress: BatchProgressBuffers } },
-      { signal }: { readonly signal: AbortSignal },
-    ): Promise<string> {
-      return new Promise((answer, reject) => {
-        signal.addEventListener('abort', () => reject(new Error('ended by the watchdog')));
-        begun.push({ batchProgress, signal, answer });
-      });
+vi.mock('node:worker_threads', () => {
+  /** Both ends of a channel. */
+  class Port {
+    task: Begun | undefined;
+    #receive: ((message: FromThread) => void) | undefined;
+    on(_event: string, receive: (message: FromThread) => void): this {
+      this.#receive = receive;
+      return this;
     }
-  },
-}));
+    postMessage({ progress }: Task): void {
+      this.task = { progress: new Progress(progress), isEnded: false, answer: (answer) => this.#receive?.({ kind: 'answered', answer }) };
+      begun.push(this.task);
+    }
+    unref(): void {}
+    close(): void {}
+  }
+  class MessageChannel {
+    readonly port1 = new Port();
+    readonly port2 = this.port1;
+  }
+  class Worker {
+    readonly #port: Port;
+    constructor(_entry: URL, { workerData }: { readonly workerData: Port }) {
+      this.#port = workerData;
+    }
+    on(): void {}
+    ref(): void {}
+    unref(): void {}
+    terminate(): void {
+      if (this.#port.task) this.#port.task.isEnded = true;
+    }
+  }
+  return { MessageChannel, Worker };
+});
 
 const WORKER = new URL('file:///worker.js');
 const HANG_MS = 1_000;
@@ -50,10 +70,9 @@ async function busyFor(ms: number, eventsAt = (nth: number) => [nth]): Promise<v
   await vi.advanceTimersByTimeAsync(0);
   const [first] = begun;
   if (first === undefined) throw new Error('no order has begun');
-  const batchProgress = new BatchProgress(first.batchProgress);
-  batchProgress.begin(0);
+  first.progress.begin(0);
   for (let at = 0, nth = 1; at < ms; at += HANG_MS / CHECKS_PER_TIMEOUT, nth++) {
-    for (const events of eventsAt(nth)) batchProgress.progress.write(events, 0, '');
+    for (const events of eventsAt(nth)) first.progress.write(events, 0, '');
     await vi.advanceTimersByTimeAsync(HANG_MS / CHECKS_PER_TIMEOUT);
   }
 }
@@ -84,10 +103,20 @@ describe('a watched pool', () => {
     expect(await orders[1]).toEqual({ kind: 'answered', answer: 'two' });
   });
 
+  test('starts no waiting order after its end', async () => {
+    const pool = new WatchedPool({ workers: 1, hangTimeoutMs: HANG_MS });
+    const orders = Promise.allSettled([pool.run(WORKER, {}), pool.run(WORKER, {})]);
+    await busyFor(HANG_MS);
+    await pool.end();
+    await vi.advanceTimersByTimeAsync(0);
+    expect(begun.map(({ isEnded }) => isEnded)).toEqual([true]);
+    expect(await orders).toMatchObject([{ value: { kind: 'died' } }, { reason: { message: 'the pool has ended' } }]);
+  });
+
   test('waits for a checker within one event, until it no longer advances', async () => {
     const order = new WatchedPool({ workers: 1, hangTimeoutMs: HANG_MS }).run(WORKER, {});
     await busyFor(2 * LOADING_MS_MAX, () => [7]);
-    expect(begun[0]?.signal.aborted).toBe(false);
+    expect(begun[0]?.isEnded).toBe(false);
     await vi.advanceTimersByTimeAsync(2 * HANG_MS);
     expect(await order).toEqual({ kind: 'died', nth: 0 });
   });
@@ -98,7 +127,7 @@ describe('a watched pool', () => {
   ])('ends %s', async (_, events) => {
     const order = new WatchedPool({ workers: 1, hangTimeoutMs: HANG_MS }).run(WORKER, {});
     await busyFor(2 * LOADING_MS_MAX, () => events);
-    expect(begun[0]?.signal.aborted).toBe(true);
+    expect(begun[0]?.isEnded).toBe(true);
     expect(await order).toEqual({ kind: 'died', nth: 0 });
   });
 
@@ -107,7 +136,7 @@ describe('a watched pool', () => {
     const order = new WatchedPool({ workers: 1, hangTimeoutMs: HANG_MS }).run(WORKER, {});
     await busyFor(HANG_MS);
     await vi.advanceTimersByTimeAsync((WALL_FACTOR - 1) * HANG_MS);
-    expect(begun[0]?.signal.aborted).toBe(false);
+    expect(begun[0]?.isEnded).toBe(false);
     await vi.advanceTimersByTimeAsync(2 * HANG_MS);
     expect(await order).toEqual({ kind: 'died', nth: 0 });
   });

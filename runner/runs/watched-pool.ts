@@ -1,17 +1,10 @@
-/**
- * Worker threads that are reused for many orders, with a watchdog for each order. If an order hangs, exhausts its memory or ends its
- * worker, this is reported instead of an answer, and the worker is replaced.
- */
+/** A list of watched threads, and the orders that wait for one of them. */
 import { setMaxListeners } from 'node:events';
-import { Tinypool } from 'tinypool';
-import { isServerError, serverError } from '../../src/core/real-servers.js';
+import { FOR_RUNS, tuneEngine, type Tuning } from './engine-flags.js';
+import { Progress } from './progress.js';
 import { HANG_TIMEOUT_MS, LOADING_MS_MAX } from './stall.js';
-import { tuneEngine, type Tuning, YOUNG_MB } from './engine-flags.js';
-import type { PoolTask } from './pool-entry.js';
-import { HEAP_MB_MAX, startWatchdog } from './watchdog.js';
-import { BatchProgress, type BatchProgressBuffers } from './batch-progress.js';
-import type { KeptThread } from './kept-thread.js';
-import { printError } from '../output/print.js';
+import { HEAP_MB_MAX } from './watchdog.js';
+import { type Answered, WatchedThread } from './watched-thread.js';
 
 export interface WatchedPoolOptions {
   readonly workers: number;
@@ -21,12 +14,12 @@ export interface WatchedPoolOptions {
   readonly heapMbMax?: number;
   /** Ends the running orders. `run` then rejects with the signal's reason. */
   readonly signal?: AbortSignal;
-  /** For a `CasePool` with one worker: it takes the orders for as long as it lives. */
-  readonly kept?: KeptThread | undefined;
+  /** A thread that has loaded the program already. It is the first of the pool. */
+  readonly kept?: WatchedThread | undefined;
 }
 
 /** `died`: the order hung or ended its worker in the `nth` of its runs, from 0. */
-export type Attempt<Answer> = { readonly kind: 'answered'; readonly answer: Answer } | { readonly kind: 'died'; readonly nth: number };
+export type Attempt<Answer> = Answered<Answer> | { readonly kind: 'died'; readonly nth: number };
 
 /** How often an order is tried whose thread does not begin a run in time. */
 const LOADS_MAX = 5;
@@ -39,122 +32,97 @@ export class WatchedPool {
   /** The orders that a signal has ended while a thread had them. */
   readonly cutOff = new WeakSet<object>();
   readonly #signal: AbortSignal | undefined;
-  readonly #kept: KeptThread | undefined;
-  readonly #tuning: Tuning | undefined;
-  #pool: Tinypool | undefined;
-  #free: number;
-  readonly #waiting: (() => void)[] = [];
+  readonly #threads: readonly WatchedThread[];
+  /** The last one is used first, so that few threads have to load the program. */
+  readonly #idle: WatchedThread[];
+  readonly #waiting: PromiseWithResolvers<WatchedThread>[] = [];
 
-  constructor({ workers, hangTimeoutMs = HANG_TIMEOUT_MS, heapMbMax = HEAP_MB_MAX, signal, kept }: WatchedPoolOptions, tuning?: Tuning) {
+  /** @param tuning with `'none'`, V8 keeps its flags. */
+  constructor(options: WatchedPoolOptions, tuning: Tuning | 'none' = FOR_RUNS) {
+    const { workers, signal, kept } = options;
     this.workers = workers;
-    this.#free = workers;
-    this.hangTimeoutMs = hangTimeoutMs;
-    this.heapMbMax = heapMbMax;
+    this.hangTimeoutMs = options.hangTimeoutMs ?? HANG_TIMEOUT_MS;
+    this.heapMbMax = options.heapMbMax ?? HEAP_MB_MAX;
     this.#signal = signal;
-    this.#kept = kept;
-    this.#tuning = tuning;
-    // Each waiting order adds a listener.
+    // Each running order adds a listener.
     if (signal !== undefined) setMaxListeners(0, signal);
-    if (kept === undefined) this.#threads();
-  }
-
-  #threads(): Tinypool {
-    if (this.#pool !== undefined) return this.#pool;
-    const { workers, heapMbMax } = this;
-    tuneEngine(workers, this.#tuning?.flags);
-    this.#pool = new Tinypool({
-      filename: new URL('./pool-entry.js', import.meta.url).href,
-      minThreads: workers,
-      maxThreads: workers,
-      // A worker in an atomic wait cannot forward the output of its programs.
-      useAtomics: false,
-      resourceLimits: { maxOldGenerationSizeMb: heapMbMax, maxYoungGenerationSizeMb: this.#tuning?.youngMb ?? YOUNG_MB },
-    });
-    // A worker that dies between two orders is replaced. No order is lost.
-    this.#pool.on('error', (error: Error) => printError(`an idle worker died and was replaced: ${error.message}`));
-    return this.#pool;
+    // Flags must be set before a thread starts.
+    if (tuning !== 'none' && kept === undefined) tuneEngine(workers, tuning.flags);
+    const limits = { maxOldGenerationSizeMb: this.heapMbMax, ...(tuning !== 'none' && { maxYoungGenerationSizeMb: tuning.youngMb }) };
+    this.#threads = Array.from({ length: workers }, (_, nth) => (nth === 0 && kept ? kept : new WatchedThread(limits)));
+    this.#idle = this.#threads.toReversed();
   }
 
   /**
    * Rejects when aborted, if a real server fails, and if an order never began.
-   * @param worker The module whose default export takes the order. A thread keeps its loaded modules, so later orders find the program
-   *   under test already compiled.
+   * @param worker The module whose default export takes the order.
    * @param onBegin is called when a thread is free. If it throws, the order does not begin.
    * @param signal replaces that of the pool for this order.
-   * @param loadsMax how many threads in turn may be too slow to begin it.
+   * @param loadsMax how many workers in turn may be too slow to begin it.
    */
-  async run<Order extends { readonly batchProgress: BatchProgressBuffers }, Answer>(
+  async run<Order extends object, Answer>(
     worker: URL,
-    order: Omit<Order, 'batchProgress'>,
+    order: Order,
     onBegin?: () => void,
     signal = this.#signal,
     loadsMax = LOADS_MAX,
   ): Promise<Attempt<Answer>> {
     signal?.throwIfAborted();
-    // The watchdog starts only when a thread is free, because a waiting order does not hang.
-    await this.#takeThread();
+    const thread = await this.#takeThread();
     try {
       signal?.throwIfAborted();
       onBegin?.();
-      for (let loads = 1; ; loads++) {
-        const attempt = await this.#watched<Answer>(worker, order, signal);
+      for (let loads = 1; loads <= loadsMax; loads++) {
+        const attempt = await this.#attempt<Answer>(thread, worker, order, signal);
         if (attempt !== 'never-began') return attempt;
-        if (loads === loadsMax) throw new Error(neverBegan);
       }
+      throw new Error(neverBegan);
     } finally {
-      this.#freeThread();
+      this.#freeThread(thread);
     }
   }
 
-  async #watched<Answer>(worker: URL, order: object, signal: AbortSignal | undefined): Promise<Attempt<Answer> | 'never-began'> {
-    const batchProgress = new BatchProgress();
-    const ending = new AbortController();
-    const abort = (): void => ending.abort();
-    signal?.addEventListener('abort', abort);
-    const watch = startWatchdog(this.hangTimeoutMs, {
-      read: () => batchProgress.read(),
-      isLoading: ({ events }) => events === 0,
-      threads: () => this.workers - this.#free,
-      stuck: abort,
-    });
-    try {
-      const whole = { ...order, batchProgress: batchProgress.buffers };
-      const answering =
-        this.#kept?.isAlive === true
-          ? this.#kept.run(whole, ending.signal)
-          : this.#threads().run({ worker: worker.href, order: whole } satisfies PoolTask, { signal: ending.signal });
-      return { kind: 'answered', answer: (await answering) as Answer };
-    } catch (error) {
+  async #attempt<Answer>(
+    thread: WatchedThread,
+    worker: URL,
+    order: object,
+    signal?: AbortSignal,
+  ): Promise<Attempt<Answer> | 'never-began'> {
+    const progress = new Progress();
+    const isLoading = (): boolean => progress.read().events === 0;
+    const busyThreads = (): number => this.workers - this.#idle.length;
+    const watch = { progress, hangTimeoutMs: this.hangTimeoutMs, isLoading, busyThreads, signal };
+    const result = await thread.run<Answer>(worker, order, watch).catch((error: unknown) => {
       if (signal?.aborted === true) this.cutOff.add(order);
-      signal?.throwIfAborted();
-      if (isServerError(error)) throw serverError(error.message);
-      const { nth, exited, events } = batchProgress.read();
-      // The simulation did not get through the run that prepares it.
-      if (nth < 0 && events > 0) return { kind: 'died', nth: 0 };
-      // The thread was too slow, as on a machine with much other work.
-      if (nth < 0 && !exited && ending.signal.aborted) return 'never-began';
-      // No run had begun, so the error is not caused by the program, and another attempt would fail too.
-      if (nth < 0) throw error;
-      return { kind: 'died', nth };
-    } finally {
-      watch.end();
-      signal?.removeEventListener('abort', abort);
-    }
+      throw error;
+    });
+    if (result.kind === 'answered') return result;
+    if (progress.nth >= 0) return { kind: 'died', nth: progress.nth };
+    // The simulation did not get through the run that prepares it.
+    if (!isLoading()) return { kind: 'died', nth: 0 };
+    // The thread was too slow, as on a machine with much other work.
+    if (result.kind === 'stuck') return 'never-began';
+    // No run had begun, so the error is not caused by the program, and another attempt would fail too.
+    throw result.kind === 'threw' ? result.error : new Error(`a worker thread ended with exit code ${result.code} before its first run`);
   }
 
-  #takeThread(): Promise<void> | undefined {
-    if (this.#free === 0) return new Promise((go) => this.#waiting.push(go));
-    this.#free--;
-    return undefined;
+  #takeThread(): Promise<WatchedThread> {
+    const taken = Promise.withResolvers<WatchedThread>();
+    const thread = this.#idle.pop();
+    if (thread === undefined) this.#waiting.push(taken);
+    else taken.resolve(thread);
+    return taken.promise;
   }
 
-  #freeThread(): void {
+  #freeThread(thread: WatchedThread): void {
     const next = this.#waiting.shift();
-    if (next === undefined) this.#free++;
-    else next();
+    if (next === undefined) this.#idle.push(thread);
+    else next.resolve(thread);
   }
 
+  /** Orders that still wait for a thread reject. */
   async end(): Promise<void> {
-    await Promise.all([this.#kept?.end(), this.#pool?.destroy()]);
+    for (const { reject } of this.#waiting.splice(0)) reject(this.#signal?.reason ?? new Error('the pool has ended'));
+    await Promise.all(this.#threads.map((thread) => thread.end()));
   }
 }

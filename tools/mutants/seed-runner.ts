@@ -81,9 +81,9 @@ class SeedThread {
         settle({ seed: order.seed, scenario: '', failed: [verdict], reason, traceHash: '', events: 0, cpuMs: 0, hits: new Uint8Array() });
       };
       const watchdog = startWatchdog(HANG_TIMEOUT_MS, {
-        read: () => ({ events: Atomics.load(this.#progress, 0) }),
-        isLoading: ({ events }) => events === 0,
-        stuck: (_, bound) => fail('hang', `no event in ${bound}`),
+        read: () => [Atomics.load(this.#progress, 0)],
+        isLoading: () => Atomics.load(this.#progress, 0) === 0,
+        stuck: (bound) => fail('hang', `no event in ${bound}`),
       });
       const limit = order.msMax === undefined ? undefined : setTimeout(() => fail('hang', `no end in ${order.msMax} ms`), order.msMax);
       this.#worker.removeAllListeners('message').removeAllListeners('error');

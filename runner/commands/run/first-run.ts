@@ -3,9 +3,8 @@ import type { Case } from '../../../src/core/run.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { type AskedCase, drawAsked } from '../../cases/asked-case.js';
 import { loadProject, type Project } from '../../cases/project.js';
-import type { KeptThread } from '../../runs/kept-thread.js';
 import { refusedRunText } from '../../runs/refused-run.js';
-import { type CaseOutcome, drawAndRun, runCase } from '../../runs/run-case.js';
+import { type CaseOutcome, drawAndRun, type Kept, runCase } from '../../runs/run-case.js';
 import type { CrossChecker } from '../../campaigns/cross-check/cross-checker.js';
 import { type Debugging, printLogs, printOutput } from '../debug-flags.js';
 import { caseFor, crossCheckerOf } from '../tlc-flags.js';
@@ -40,7 +39,7 @@ export interface FirstRun {
   /** With --tlc only. */
   readonly checker?: CrossChecker | undefined;
   /** Only if a scenario of Kelpie has failed. */
-  readonly kept?: KeptThread | undefined;
+  readonly kept?: Kept | undefined;
 }
 
 /** Throws UsageError for a program that cannot be simulated. */
@@ -72,8 +71,11 @@ async function runInWorker(request: Request): Promise<FirstRun> {
   const { args, asked, bounds, usesTlc, traceFile } = request;
   const record = usesTlc || args.logs || traceFile !== undefined || args.html !== undefined;
   const running = { ...bounds, keepsOutput: true, overview: true, record, onStart: request.early.onStart };
-  let kept: KeptThread | undefined;
-  const keep = (thread: KeptThread): void => void request.threads.push((kept = thread));
+  let kept: Kept | undefined;
+  const keep = (given: Kept): void => {
+    kept = given;
+    request.threads.push(given.thread);
+  };
   // Whether TLC can check the scenario must be known before the run.
   const outcome = usesTlc ? undefined : await drawAndRun(asked, { ...running, keep }, (drawn) => printOpening(drawn, request));
   if (outcome !== undefined) return { outcome, project: new LazyProject(asked, bounds.signal), kept };

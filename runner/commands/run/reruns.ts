@@ -95,7 +95,7 @@ async function explainerOf({ outcome, project, kept }: FirstRun, { args, bounds,
   const when = explaining.whenBudget(outcome.run.verdict !== 'pass' && args.when);
   const { catalogueUrl } = kept ?? (await project.get()).workers;
   const explainer = new explaining.Explainer(
-    { catalogueUrl, kept, ...bounds, onRun: early.onRun },
+    { catalogueUrl, kept: kept?.thread, ...bounds, onRun: early.onRun },
     { when, wantsEffects: args['fault-effects'], omitsEffects: !args.json },
   );
   threads.push(explainer);

@@ -1,13 +1,12 @@
 /** Thread of `races`: makes one run for each order. */
 import { keepStandIns } from '../../../../src/sim/guard/guard.js';
-import type { BatchProgressBuffers } from '../../../runs/batch-progress.js';
-import { startOrder } from '../../../runs/pool-thread.js';
-import { loadCatalogue, progressReporter, type Refusal } from '../../../runs/simulate-case.js';
+import { openOrder } from '../../../runs/open-order.js';
+import type { Progress } from '../../../runs/progress.js';
+import type { Refusal } from '../../../runs/simulate-case.js';
 import { carryOut, type Order, type Recorded } from './order.js';
 import { type RealInputs, takeInputs } from '../../../../src/node/real-inputs.js';
 
 export interface RacesOrder extends Order {
-  readonly batchProgress: BatchProgressBuffers;
   /** A module that exports `catalogue`. */
   readonly catalogueUrl: string;
 }
@@ -17,12 +16,10 @@ export interface RacesAnswer {
   readonly inputs: RealInputs;
 }
 
-export default async function runOrder(order: RacesOrder): Promise<RacesAnswer | Refusal> {
-  const batchProgress = startOrder(order.batchProgress);
-  const catalogue = await loadCatalogue(order.catalogueUrl);
-  if (typeof catalogue === 'string') return catalogue;
+export default async function runOrder(order: RacesOrder, progress: Progress): Promise<RacesAnswer | Refusal> {
+  const opened = await openOrder(order, progress);
+  if (typeof opened === 'string') return opened;
   keepStandIns();
-  batchProgress.begin(0);
-  const recorded = await carryOut(order, catalogue, { onProgress: progressReporter(batchProgress.progress) });
+  const recorded = await carryOut(order, opened.catalogue, { onProgress: opened.watching.onProgress });
   return typeof recorded === 'string' ? recorded : { recorded, inputs: takeInputs() };
 }
