@@ -242,7 +242,7 @@ describe('a planted violation is found:', () => {
     expect(parts(files, [full, moved, full], isPart)).toEqual([
       "fault 'disk/slow' must be in faults/disk/slow.ts, the file of its id",
       "fault 'disk/full' is registered twice; remove one of them",
-      'faults/disk/lost.ts has a part that is not registered; add it to the index of its catalogue',
+      'faults/disk/lost.ts has a part that is not registered; add it to all.ts or index.ts of its catalogue',
     ]);
   });
 

@@ -138,7 +138,7 @@ export function parts(files: readonly SourceFile[], registered: readonly Registe
     ...twice.map(({ kind, id }) => `${kind} '${id}' is registered twice; remove one of them`),
     ...shipped(files)
       .filter((file) => isPart(file) && !known.has(file.path))
-      .map(({ path }) => `${path} has a part that is not registered; add it to the index of its catalogue`),
+      .map(({ path }) => `${path} has a part that is not registered; add it to all.ts or index.ts of its catalogue`),
   ];
 }
 
