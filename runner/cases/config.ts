@@ -3,7 +3,7 @@ import type { EventDescriptions } from '../../src/core/event-descriptions.js';
 import type { Fault } from '../../src/core/fault.js';
 import type { Invariant } from '../../src/core/invariant.js';
 import type { KnownBug } from '../../src/core/known-bug.js';
-import { checkTestOptions, type OptionNames, type RetiredOptions, SWITCHES, type Switches } from '../../src/core/options.js';
+import { checkTestOptions, type OptionNames, SWITCHES, type Switches } from '../../src/core/options.js';
 import type { Scenario } from '../../src/core/user-scenario.js';
 import type { LoggedSpec, SpecOptions } from '../../src/core/mapping.js';
 
@@ -17,7 +17,7 @@ export interface ConfigSpec extends SpecOptions {
 export interface LoggedConfigSpec extends LoggedSpec, Pick<ConfigSpec, 'scenarios'> {}
 
 /** The catalogue of a project. `check` and `simTest` apply its switches, invariants and specs. */
-export interface Config extends RetiredOptions {
+export interface Config {
   /** Simulations and scenarios, or paths of modules that export them. A path with `*` or `**` selects among the `*.sim.*` files. */
   readonly scenarios?: readonly (Scenario | string)[];
   /** Added to the faults of the package. */

@@ -1,6 +1,5 @@
 /** The public surface. Everything that is not exported here may change in any version. */
 export { type Fault, FAMILIES, type FaultParams, type Family, type JudgingFault, type StrikingFault } from '../../src/core/fault.js';
-export type { Defaults } from '../../src/core/options.js';
 export type { EffectLimits, HostEffects } from '../../src/core/effect-limits.js';
 export type { FaultEffect } from '../../src/core/fault-effects.js';
 export type { Disturbed } from '../../src/core/fault-impact.js';

@@ -76,19 +76,21 @@ test.each(['env', 'stdin'])('a sandbox command has no field %s', (field) => {
   expect(() => checkedCommand({ program: 'one', timeoutMicros: 1, outputBytesMax: 1, [field]: 'x' })).toThrow(`has no option '${field}'`);
 });
 
-const RETIRED = ['strict', 'failsOnHandlerAssertion', 'retriesAssertions', 'hooksInRuns', 'ignoresNames', 'strictCalls'];
-
 test.each<readonly [string, (options: object) => unknown]>([
   ['simulation', withOptions],
   ['workload', (options) => workload('one', { guarantee: 'set', ...options }, () => undefined as never)],
-  ['defineScenario', withFields],
   ['defineConfig', defineConfig],
-  ['defineRaces', (options) => defineRaces({ app: './app.js', requests: {}, ...options })],
   ['kelpieSimulation', (options) => withActor({}, options)],
-])('%s accepts the retired options, unless they ask for what is gone', (_name, define) => {
-  for (const defaults of ['0.6', '0.7', '0.8', '0.10']) define({ defaults, ...Object.fromEntries(RETIRED.map((name) => [name, true])) });
-  for (const name of RETIRED) expect(() => define({ [name]: false })).toThrow(`'${name}: false' is not supported. Remove it; `);
-  for (const defaults of ['0.9', 0.7]) expect(() => define({ defaults })).toThrow('there is only one set of defaults');
+])('%s rejects the options of stored recordings', (_name, define) => {
+  expect(() => define({ defaults: '0.10' })).toThrow("has no option 'defaults'");
+  expect(() => define({ strict: true })).toThrow("has no option 'strict'");
+});
+
+test('defineRaces accepts only the options that stored recordings have', () => {
+  const define = (options: object) => () => defineRaces({ app: './app.js', requests: {}, ...options });
+  expect(define({ defaults: '0.7', strict: true })).not.toThrow();
+  expect(define({ strict: false })).toThrow("has no option 'strict'");
+  expect(define({ ignoresNames: true })).toThrow("has no option 'ignoresNames'");
 });
 
 const diesOnce = (options: SimulationOptions): Scenario =>

@@ -11,13 +11,12 @@ const SEPARATOR = ' (> )?';
 const literal = (name: string): string => name.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 
 const LOADER_FLAG = /^(?:-r|--import|--require|--(?:experimental-)?loader)(?:=|$)/;
-const TYPES_FLAG = /^--experimental-(?:strip|transform)-types$/;
 
 /** The flags without which Node may be unable to load the test, such as `--import tsx`. */
 function loaderFlags(): readonly string[] {
   const flags = process.execArgv.flatMap((word, at, all) => {
-    if (LOADER_FLAG.test(word)) return word.includes('=') ? word : `${word === '-r' ? '--require' : word}=${all[at + 1]}`;
-    return TYPES_FLAG.test(word) ? word : [];
+    if (!LOADER_FLAG.test(word)) return [];
+    return word.includes('=') ? word : `${word === '-r' ? '--require' : word}=${all[at + 1]}`;
   });
   // Node's test runner passes each one in both forms.
   return [...new Set(flags)];

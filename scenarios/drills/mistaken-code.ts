@@ -63,7 +63,6 @@ const misuse: Step = async (rig) => {
     { stateSchema: {} },
     { stateSchema: null },
     { version: 'x' },
-    { strictCalls: false },
     ...['onActivate', 'onDeactivate', 'onEnd', 'onReminder'].map((hook) => ({ [hook]: 1 })),
   ];
   const proxy = actorCalls(() => Promise.resolve(1))(Profile, 'a');

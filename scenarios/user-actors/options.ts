@@ -9,7 +9,6 @@ import type { HostContext } from '../../src/simulation-api/sim.js';
 import type { ActorModel } from './model.js';
 import type { RolloutKind } from '../../src/core/rollout.js';
 import type { FaultName } from '../../src/core/fault-ids.js';
-import type { RetiredOptions } from '../../src/core/options.js';
 
 /** What an operation of a client works with. */
 export interface SimulatedClient<Notes> extends Pick<Calls, 'actor' | 'call'> {
@@ -32,7 +31,7 @@ export interface SimulatedClient<Notes> extends Pick<Calls, 'actor' | 'call'> {
  */
 export type ClientOperation<Notes> = (client: SimulatedClient<Notes>) => Promise<unknown>;
 
-export interface ActorSimulationOptions<Notes = undefined> extends RetiredOptions {
+export interface ActorSimulationOptions<Notes = undefined> {
   /** Types of actors that every node serves. */
   readonly actors: readonly ActorType[];
   /** The types that are deployed today. Most seeds start the nodes and run `setUp` with them, and roll `actors` out amid the operations. */

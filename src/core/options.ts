@@ -2,40 +2,6 @@
 import { nearest } from './nearest.js';
 import { UsageError } from './usage-error.js';
 
-/** The values of the retired option `defaults`. */
-export type Defaults = '0.6' | '0.7' | '0.8' | '0.10';
-
-/** Options whose effect is now the only behaviour. They are accepted because recorded descriptions and programs contain them. */
-export interface RetiredOptions {
-  /** @deprecated It has no effect. */
-  readonly defaults?: Defaults;
-  /** @deprecated It is always on. */
-  readonly strict?: boolean;
-  /** @deprecated It is always on. */
-  readonly failsOnHandlerAssertion?: boolean;
-  /** @deprecated It is always on. */
-  readonly retriesAssertions?: boolean;
-  /** @deprecated It is always on. */
-  readonly hooksInRuns?: boolean;
-  /** @deprecated It is always on. */
-  readonly ignoresNames?: boolean;
-  /** @deprecated It changes nothing. */
-  readonly strictCalls?: boolean;
-}
-
-const DEFAULTS: readonly unknown[] = ['0.6', '0.7', '0.8', '0.10'] satisfies Defaults[];
-
-/** What to do in place of turning each off. */
-const RETIRED: Readonly<Record<keyof RetiredOptions, string>> = {
-  defaults: 'there is only one set of defaults',
-  strict: 'correct or remove the options that are then reported',
-  failsOnHandlerAssertion: 'throw an ordinary Error where a handler is meant to fail a request',
-  retriesAssertions: 'assert after sim.eventually what must not be retried',
-  hooksInRuns: 'move what must run only once to beforeAll and afterAll',
-  ignoresNames: "declare what is harmless with 'rejections', 'looseResponses' or 'bestEffort'",
-  strictCalls: 'every operation follows one rule; see "Upgrading" in the changelog',
-};
-
 /** Checks that are on unless they are set to false. A scenario without a value of its own takes the config's. */
 export const SWITCHES = ['failsOnCrash', 'timeInCallbacks', 'needsPassingRun', 'failsOnCallMismatch', 'expiresResults'] as const;
 
@@ -45,8 +11,8 @@ export type Switches = { readonly [Name in (typeof SWITCHES)[number]]?: boolean 
 export const switchesIn = (options: Switches): Switches =>
   Object.fromEntries(SWITCHES.filter((name) => options[name] !== undefined).map((name) => [name, options[name]]));
 
-/** Every option of a type, except the retired ones. The compiler rejects a list that misses one. */
-export type OptionNames<Options> = { readonly [Name in Exclude<keyof Options, keyof RetiredOptions>]: true };
+/** Every option of a type. The compiler rejects a list that misses one. */
+export type OptionNames<Options> = { readonly [Name in keyof Options]-?: true };
 
 type Names = Readonly<Record<string, true>>;
 
@@ -120,35 +86,19 @@ export function checkOptions(owner: string, given: unknown, known: Names, tolera
   if (wrong !== undefined) rejectInput(wrong);
 }
 
-/** Throws UsageError for a switch that is no boolean, and for a retired option that asks for what is gone. */
+/** Throws UsageError for a switch that is no boolean. */
 export function checkSwitches(owner: string, given: object): void {
   for (const name of SWITCHES) {
     const value: unknown = Reflect.get(given, name);
     if (value !== undefined && typeof value !== 'boolean')
       rejectInput(`${owner}: ${name} must be true or false, not ${JSON.stringify(value)}`);
   }
-  const wrong = wrongRetired(owner, given);
-  if (wrong !== undefined) rejectInput(wrong);
-}
-
-/**
- * The message for the first retired option that asks for what is gone.
- * @param only for a definition that has had only this option, and may use the other names for its own fields.
- */
-export function wrongRetired(owner: string, given: object, only?: keyof RetiredOptions): string | undefined {
-  for (const [name, remedy] of Object.entries(RETIRED)) {
-    if (only !== undefined && name !== only) continue;
-    const value: unknown = Reflect.get(given, name);
-    if (value === undefined || (name === 'defaults' ? DEFAULTS.includes(value) : Boolean(value))) continue;
-    return `${owner}: '${name}: ${JSON.stringify(value)}' is not supported. Remove it; ${remedy}`;
-  }
-  return undefined;
 }
 
 /** `checkOptions` and `checkSwitches`, for the options of a test, a config or a description. */
-export function checkTestOptions(owner: string, given: object, known: Names): void {
+export function checkTestOptions(owner: string, given: object, known: Names, tolerated?: object): void {
   checkShape(owner, given, known);
-  checkOptions(owner, given, known, RETIRED);
+  checkOptions(owner, given, known, tolerated);
   checkSwitches(owner, given);
 }
 
@@ -160,7 +110,7 @@ export function wrongField(owner: string, given: object, known: Names, tolerated
   const wrong = wrongShape(owner, given, known);
   if (wrong !== undefined) return wrong;
   const absent = Object.keys(known).filter((name) => !(name in given));
-  const misspelled = unknownIn(given, known, { ...RETIRED, ...tolerated }).find((name) => resembles(name, absent));
+  const misspelled = unknownIn(given, known, tolerated).find((name) => resembles(name, absent));
   return misspelled === undefined ? undefined : noSuchOption(owner, misspelled, known);
 }
 

@@ -1,7 +1,7 @@
 /** What a user writes for `kelpie-dst races`: a service, requests to it, and perhaps rules for its data. */
 import type { ProgramOptions } from '../core/environment.js';
 import type { HostHandle, HostOptions } from '../core/hosts.js';
-import { checkTestOptions, type OptionNames, type RetiredOptions } from '../core/options.js';
+import { checkTestOptions, type OptionNames } from '../core/options.js';
 import { UsageError } from '../core/usage-error.js';
 import { isObject } from '../core/values.js';
 import { fileOfCaller } from '../node/loader/entry-file.js';
@@ -44,7 +44,7 @@ type TrialName = 'start' | 'burst' | 'abort' | 'sigterm' | 'job' | 'webhook' | '
 type FromSetup<Setup, T> = T | ((setup: Setup) => T);
 
 /** Paths are relative to the file. The options of a program, such as `env` and `ports`, are those of the app. */
-export interface RacesDefinition<Setup = unknown, Methods = Record<string, unknown>> extends ProgramOptions, RetiredOptions {
+export interface RacesDefinition<Setup = unknown, Methods = Record<string, unknown>> extends ProgramOptions {
   /** The entry module of the service. */
   readonly app: string;
   /** Where requests go, such as `http://app:3000/api`. It names the host of the app. By default, the first port on which the app listens, even on `localhost`. */
@@ -197,9 +197,13 @@ function checkProviders({ redelivers = {}, hosts = {}, events = [] }: RacesDefin
   throw new UsageError(`the description of races: 'redelivers' names '${unknown}', which is no host and no event; ${remedy}`);
 }
 
+/** Descriptions that `init --record` has stored may have `defaults` and `strict: true`. Neither has an effect. */
+const storedOptionsIn = (definition: unknown): object =>
+  isObject(definition) && Reflect.get(definition, 'strict') === true ? { defaults: true, strict: true } : { defaults: true };
+
 /** Throws UsageError for an unknown option or a wrong value. */
 export function checkDefinition(definition: RacesDefinition): void {
-  checkTestOptions('the description of races', definition, OPTIONS);
+  checkTestOptions('the description of races', definition, OPTIONS, storedOptionsIn(definition));
   const { app, url, hosts = {}, setUp = [], requests, openapi, har, instances = 2, settleMs = 1 } = definition;
   const need = (isRight: boolean, name: keyof RacesDefinition, wanted: string): void => {
     if (!isRight) throw new UsageError(`the description of races: '${name}' must be ${wanted}, not ${JSON.stringify(definition[name])}`);

@@ -54,6 +54,15 @@ describe('the configuration of a node', () => {
     expect((await readNodeConfig(file)).database).toEqual({ kind: 'foundationdb', clusterFile: join(folder, 'fdb.cluster') });
   });
 
+  test('only a file may have strictCalls, and only if it is on', async () => {
+    const file = join(folder, 'stored.json');
+    await writeFile(file, JSON.stringify({ ...good, strictCalls: true }));
+    expect(await readNodeConfig(file)).not.toHaveProperty('strictCalls');
+    expect(problems({ ...good, strictCalls: true })).toEqual([expect.stringContaining('strictCalls')]);
+    await writeFile(file, JSON.stringify({ ...good, strictCalls: false }));
+    await expect(readNodeConfig(file)).rejects.toThrow('strictCalls');
+  });
+
   test('the model may be behind the API of a provider', () => {
     const baseUrl = 'https://models.example/v1';
     const model = { kind: 'openai', baseUrl, model: 'm-1', keyFromEnvironment: 'MODEL_KEY', options: { temperature: 0 } };

@@ -106,8 +106,6 @@ const nodeConfig = z
     waitingBytesMax: z.int().min(1_000_000).optional(),
     /** Memory for active actors, by an estimate of their states. By default half of the heap's limit. */
     actorBytesMax: z.int().min(1_000_000).optional(),
-    /** Deprecated. It changes nothing. */
-    strictCalls: z.literal(true, 'every operation now follows one rule, so remove this field; see "Upgrading" in the changelog').optional(),
   })
   .refine(({ secretFile, secretFromEnvironment }) => secretFile === undefined || secretFromEnvironment === undefined, {
     path: ['secretFromEnvironment'],
@@ -150,6 +148,12 @@ export class ConfigError extends Error {
   }
 }
 
+/** A stored configuration may have `strictCalls: true`, which has no effect. */
+function upgradedConfig(stored: unknown): unknown {
+  const { strictCalls, ...current } = Object(stored) as Readonly<Record<string, unknown>>;
+  return strictCalls === true ? current : stored;
+}
+
 /** Reads and checks a file. Relative paths in it start from its folder. Throws ConfigError. */
 export async function readNodeConfig(file: string): Promise<NodeConfig> {
   let text: string;
@@ -164,7 +168,7 @@ export async function readNodeConfig(file: string): Promise<NodeConfig> {
   } catch (error) {
     throw new ConfigError(file, [{ field: '', problem: `expected JSON: ${withoutQuote(reasonOf(error))}` }]);
   }
-  const config = checkNodeConfig(file, value);
+  const config = checkNodeConfig(file, upgradedConfig(value));
   const folder = dirname(resolve(file));
   const inFolder = (path: string): string => resolve(folder, path);
   return {

@@ -11,7 +11,6 @@ import type { ProgramOptions } from '../core/environment.js';
 import type { HostGroup, HostHandle, HostOptions, RestartPolicy } from '../core/hosts.js';
 import type { RolloutKind } from '../core/rollout.js';
 import type { FaultName, FaultPattern } from '../core/fault-ids.js';
-import type { RetiredOptions } from '../core/options.js';
 import type { GeneratedCalls } from './calls/calls.js';
 
 /** A function that runs on a host of its own. It runs again when the host restarts. A host that handles requests stays up after it returns. */
@@ -187,7 +186,7 @@ export interface OperationHistory {
   operation<T extends JsonValue | void>(client: string, f: string, value: JsonValue, work: () => Promise<T>): Promise<T>;
 }
 
-export interface SimulationOptions extends RetiredOptions {
+export interface SimulationOptions {
   /** Which faults to inject: `none` (default), `calm`, `swarm`, or the ids of faults ('kelpie-dst list faults'). */
   readonly faults?: 'none' | 'calm' | 'swarm' | readonly FaultName[];
   /** Faults that the system does not claim to survive, by id or as a family such as `clock/*`. Seeds get them only if `faults` or a flag names them. */
