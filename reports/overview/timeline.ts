@@ -8,6 +8,8 @@ export interface TimelineLine {
   readonly event: number;
   readonly atMicros: Micros;
   readonly text: string;
+  /** The id, if its kind is `fault`. */
+  readonly fault?: string;
 }
 
 /** Steps of one host's recovery share a line if they follow its first one within this time. */
@@ -43,7 +45,15 @@ export function episodeText({ id, hosts, fromMicros, toMicros }: FaultEpisode): 
 export function timelineOf({ faults, moments }: Happenings): readonly TimelineLine[] {
   const episodes = faults
     .filter(({ fired }) => fired)
-    .map((fault): TimelineLine => ({ kind: 'fault', event: fault.event, atMicros: fault.fromMicros, text: episodeText(fault) }));
+    .map(
+      (fault): TimelineLine => ({
+        kind: 'fault',
+        event: fault.event,
+        atMicros: fault.fromMicros,
+        text: episodeText(fault),
+        fault: fault.id,
+      }),
+    );
   // A simulation has nothing to read back, so its last phases take no time.
   const phases = moments.filter(({ kind }) => kind === 'phase');
   const empty = phases.filter((phase, at) => phases[at + 1]?.atMicros === phase.atMicros);
@@ -87,7 +97,7 @@ function lineOf(group: Group): TimelineLine {
 export function shortened(lines: readonly TimelineLine[], wanted: number): readonly TimelineLine[] {
   const seen = new Map<string, number>();
   const turns = lines.map((line) => {
-    const kind = line.kind === 'fault' ? line.text.split(' ', 2).join(' ') : line.kind;
+    const kind = line.fault ?? line.kind;
     const turn = line.kind === 'phase' ? 0 : (seen.get(kind) ?? 0) + 1;
     seen.set(kind, turn);
     return { line, turn };

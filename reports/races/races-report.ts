@@ -17,6 +17,8 @@ export interface RaceStep {
   readonly subject?: string | undefined;
   /** On a file, such as `read` or `rename`. */
   readonly operation?: string | undefined;
+  /** What a call of AWS, GraphQL or JSON-RPC does, such as `SendMessage`. */
+  readonly method?: string | undefined;
   /** The host of a call, with any port. */
   readonly peer?: string | undefined;
   readonly result?: string | undefined;

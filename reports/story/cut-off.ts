@@ -3,9 +3,6 @@ import type { Note } from '../../src/core/observed.js';
 import type { NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 
-/** In the step of a fault, and in the reason of a kill by a disk. Both are hashed and stored, so they cannot get fields. */
-const BEFORE = /(?:, before its|^disk: killed before) ([a-z-]+) of (.*)$/s;
-
 export interface CutOff {
   /** The index of the event that names it: the fault, or else the kill. */
   readonly event: number;
@@ -20,11 +17,10 @@ export function cutOffNotes(trace: readonly TraceEvent[]): ReadonlyMap<Note, Cut
     if (event.body.type === 'kill') {
       const cause = trace[event.cause];
       const naming = cause?.body.type === 'fault' && 'step' in cause.body ? cause : event;
-      const text = String(Reflect.get(naming.body, naming === event ? 'reason' : 'step'));
-      const [, operation = '', path] = BEFORE.exec(text) ?? [];
+      const interrupted = naming.observed?.interrupted;
       const note = latest.get(event.node);
-      if (note?.operation === operation && note.path === path)
-        cutOff.set(note, { event: naming.index, hasEffect: text.startsWith(`after its ${operation} of ${path},`) });
+      if (interrupted !== undefined && note?.operation === interrupted.operation && note.path === interrupted.path)
+        cutOff.set(note, { event: naming.index, hasEffect: interrupted.isRepeated });
       latest.delete(event.node);
     }
     for (const note of event.observed?.notes ?? []) latest.set(note.node, note);

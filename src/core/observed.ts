@@ -46,6 +46,14 @@ export interface Closing {
   readonly source?: string | undefined;
 }
 
+/** The operation on a file that a process has begun, and that a fault precedes. */
+export interface Interrupted {
+  readonly operation: string;
+  readonly path: string;
+  /** Whether the process has finished an equal operation directly before it. */
+  readonly isRepeated: boolean;
+}
+
 /** The user's code awaits a promise. */
 export interface Awaiting {
   readonly node: NodeId;
@@ -71,6 +79,8 @@ export interface Observed extends Access {
   readonly request?: string;
   /** A statement for which `request` has no room, with more of its values. */
   readonly statement?: string;
+  /** What a request of AWS, GraphQL or JSON-RPC does, such as `SendMessage`. */
+  readonly operation?: string | undefined;
   /** Its response, such as `500 {"error":"locked"}`. */
   readonly result?: string;
   /** The parts of that: the status of HTTP or a summary such as `UPDATE 1`, and the body or the rows. */
@@ -109,6 +119,8 @@ export interface Observed extends Access {
   readonly checked?: readonly string[];
   /** Connections that were closed after this event and before the next one. */
   readonly closings?: readonly Closing[];
+  /** On the beginning of a fault at a step, and on a kill by a disk. */
+  readonly interrupted?: Interrupted;
   /** On a kill or a pause, where that process waits. On the last event of a run, where all do. */
   readonly awaiting?: readonly Awaiting[];
 }

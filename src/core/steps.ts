@@ -10,6 +10,7 @@
  * Searches tell steps with the same label apart by their `site` in the user's code.
  */
 import type { FaultEffect } from './fault-effects.js';
+import type { Interrupted } from './observed.js';
 import type { Micros, NodeId } from './ports.js';
 
 /** `statement` is any step that a server declares. */
@@ -81,6 +82,12 @@ export interface StepContext {
   mayFall(host: NodeId): boolean;
   /** The timeouts, intervals and TTLs that programs have set: the longest of each power of two, shortest first. */
   timeouts(): readonly Micros[];
+}
+
+/** Undefined unless the step is an operation of the disk. */
+export function interruptedAt({ operation: { kind, verb, object }, previous }: Step): Interrupted | undefined {
+  if (kind !== 'disk') return undefined;
+  return { operation: verb, path: object, isRepeated: previous?.kind === 'disk' && previous.verb === verb && previous.object === object };
 }
 
 function phraseOf({ kind, verb, object, peer }: StepOperation): string {

@@ -30,6 +30,11 @@ export const fileSource = (path: string): string => `file ${path.replace(/[^/.]+
 export const callRoute = (method: string, host: string, path: string, operation?: string): string =>
   withOperation(`${method} ${host}${patternOf(path.split('?')[0] ?? '')}`, operation);
 export const callSource = (route: string): string => `call ${route}`;
+/** The parts of a `callSource`. It is an id that users write in `ignore`, so its form is fixed. */
+export function calledIn(source: string): { readonly host: string; readonly operation: string | undefined } {
+  return { host: source.split(/[ /]/)[2] ?? '', operation: / \((.*)\)$/.exec(source)?.[1] };
+}
+
 export const readSource = (name: string): string => `read ${name}`;
 export const responseSource = (name: string): string => `response ${name}`;
 

@@ -17,7 +17,7 @@ test.each([
   [{ hasNoEffect: true }, 'no request changes what is compared'],
   [rule(0), "the rule 'no negative stock'"],
   [untested(0), 'any race'],
-  [{ caveats: [{ id: 'races/uncompared/data to broker', text: '' }] }, "'data to broker'"],
+  [{ uncompared: ['data to broker'] }, "'data to broker'"],
 ])('a search that had nothing to judge is undecided: %j', (explored, why) => {
   expect(reportWith(explored)).toMatchObject({ verdict: 'unknown', notTried: [expect.stringContaining(why)] });
 });

@@ -6,7 +6,6 @@ import { EXIT } from '../../../src/core/run.js';
 import { acceptedPathOf } from '../../files/accepted.js';
 import { type Located, oneOfEachCode } from './same-code.js';
 import { type Explored, untestedId } from './search/tally.js';
-import { uncomparedIn } from './study/uncompared.js';
 import { currentOrigin } from '../../files/current-origin.js';
 import { mayNameFinding } from '../../stored/accepted.js';
 
@@ -86,10 +85,11 @@ function unmatchedNotes({ file, unmatched }: Searched, saved: readonly Saved[], 
 }
 
 /** What a finished search was meant to check, and had nothing to judge for. */
-function unjudgedIn({ explored: { tried, hasNoEffect, rules = [], caveats }, isShard }: Searched): readonly string[] {
+function unjudgedIn({ explored, isShard }: Searched): readonly string[] {
+  const { tried, hasNoEffect, rules = [], caveats } = explored;
   if (tried.pairs === 0) return [NOTHING_WRITES];
   if (hasNoEffect === true) return [NOTHING_COMPARED];
-  const uncompared = uncomparedIn(caveats);
+  const uncompared = (explored.uncompared ?? []).map((what) => `whether '${what}' is repeated or lost; a caveat says why`);
   if (isShard === true) return uncompared;
   const unchecked = rules.filter(({ trials }) => trials === 0).map(({ name }) => `the rule '${name}', because no trial could check it`);
   const hasRaced = tried.interleavings > 0 || !caveats.some(({ id }) => id === untestedId('interleavings'));
@@ -98,7 +98,7 @@ function unjudgedIn({ explored: { tried, hasNoEffect, rules = [], caveats }, isS
 
 export function reportOf(searched: Searched, saved: readonly Saved[], accepted: Accepted): RacesReport {
   const { file, seed, isPartial, failOn, unfinished, wallMs } = searched;
-  const { notes, notTried, hasNoEffect: _judged, ...explored } = searched.explored;
+  const { notes, notTried, hasNoEffect: _noEffect, uncompared: _uncompared, ...explored } = searched.explored;
   const findings = findingsOf(saved, accepted);
   const hasErrors = findings.some((finding) => failsSearch(finding, failOn));
 

@@ -9,7 +9,7 @@ import { AWS } from '../../../src/servers/aws/server.js';
 import type { Named } from '../../../src/simulation-api/simulation-events.js';
 import { shortName } from '../../../src/races/derived-requests.js';
 import type { RacesEvent } from '../../../src/races/service/stage.js';
-import { isCall } from '../../../src/races/sources.js';
+import { calledIn, isCall } from '../../../src/races/sources.js';
 import { storeKindOf } from '../../../src/races/stores/lookup.js';
 
 type Action = Omit<RaceStep, 'request' | 'name' | 'source'>;
@@ -17,6 +17,7 @@ type Sender = Required<Pick<RaceStep, 'request' | 'name'>>;
 type Origin = { readonly within?: number | undefined; readonly source?: string | undefined };
 
 const CHANGES_FILE: ReadonlySet<string | undefined> = new Set(['write', 'truncate', 'rename', 'remove']);
+const DELETES_MESSAGES: ReadonlySet<string | undefined> = new Set(['DeleteMessage', 'DeleteMessageBatch']);
 
 const withText = (action: Omit<Action, 'text'>): Action => ({ text: stepText(action), ...action });
 
@@ -33,7 +34,8 @@ function actionOf(event: TraceEvent): Action | undefined {
     const named = withOperation(own, operation);
     const unsent = operation !== undefined && request === '' ? ', which is never sent' : '';
     const subject = request.startsWith(named) || withoutOperations(request).startsWith(own) ? request : named + unsent;
-    return withText({ kind: 'call', peer: shownText(String(body.to)), subject: shownText(subject) });
+    const method = (subject === request ? event.observed?.operation : undefined) ?? operation;
+    return withText({ kind: 'call', peer: shownText(String(body.to)), subject: shownText(subject), ...(method && { method }) });
   }
   if (request === '') return undefined;
   if (isLockWait(body.type)) return withText({ kind: 'lock-wait', subject: shownText(statement) });
@@ -44,11 +46,14 @@ function actionOf(event: TraceEvent): Action | undefined {
 }
 
 /** Whether a step names this table, key or called host and operation. */
-export function concerns({ kind, peer, subject = '' }: Action, source: string): boolean {
-  if (isCall(source)) return `${peer}:`.startsWith(`${source.split(/[ /]/)[2]}:`) && subject.includes(/ \(.*/.exec(source)?.[0] ?? '');
+export function concerns({ kind, peer, subject = '', method }: Action, source: string): boolean {
+  if (isCall(source)) {
+    const { host, operation } = calledIn(source);
+    return `${peer}:`.startsWith(`${host}:`) && (operation === undefined || operation === method);
+  }
   const store = storeKindOf(source);
   // The host of a call may have the name of a bucket.
-  if (kind === 'call') return store?.name === AWS && store.isNamedIn(`${peer} ${subject}`, source);
+  if (kind === 'call') return store?.name === AWS && store.isNamedIn(`${peer} ${subject}`, source, method);
   return (kind === 'statement' || kind === 'lock-wait') && store?.isNamedIn(subject, source) === true;
 }
 
@@ -96,8 +101,7 @@ export function stepsOf(trace: readonly TraceEvent[], sources: readonly string[]
     if (sender !== undefined && action !== undefined) steps.push({ ...sender, ...action, ...(source === undefined ? {} : { source }) });
   };
   // The deletion of a message shows when a job counts as done.
-  const isTelling = (action: Action): boolean =>
-    sources.some((source) => concerns(action, source)) || action.subject?.includes(' (DeleteMessage') === true;
+  const isTelling = (action: Action): boolean => sources.some((source) => concerns(action, source)) || DELETES_MESSAGES.has(action.method);
   const happens = (text: string): void => add({ kind: 'event', text }, {}, '');
   for (const event of inOrderOfEffect(trace)) {
     const { body, index, observed } = event;

@@ -172,8 +172,10 @@ export class HttpWire {
       const sent = parsed(request, 'REQUEST');
       const status = Number(finalStatusOf(response ?? ''));
       const received = parsed(response ?? '', 'RESPONSE', status >= 500 ? ERROR_BODY_MAX : BODY_MAX);
+      const operation = operationBegunBy(request)?.name;
       const texts = {
-        request: `${withOperation(`${method} ${path}`, operationBegunBy(request)?.name)} ${sent.body}`.trim(),
+        request: `${withOperation(`${method} ${path}`, operation)} ${sent.body}`.trim(),
+        operation,
         ...(response === undefined ? {} : { status, returned: received.body, result: `${status} ${received.body}`.trim() }),
       };
       const url = [`URL ${handled?.node}${path.split('?')[0]}`];

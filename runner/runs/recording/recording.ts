@@ -230,6 +230,7 @@ export class Recording implements CallTracker {
     const { origins } = this;
     const kept = keptBeside(body);
     if (kept.observed !== undefined) observe(event, kept.observed());
+    if (kept.interrupted !== undefined) observe(event, { interrupted: kept.interrupted });
     // The cause of a statement or a command is the write that brought it, or an earlier event that this write caused.
     const arrived = origins.sent.get(kept.sent ?? event.cause);
     if (arrived !== undefined) origins.sent.set(index, arrived);

@@ -66,8 +66,8 @@ export interface StoreKind {
   isOfMessages?(source: string): boolean;
   /** By the kind of finding, where the usual remedy does not fit this store. */
   readonly remedies: Readonly<Record<string, string>>;
-  /** Whether an operation, as a report shows it, names this source. */
-  isNamedIn(text: string, source: string): boolean;
+  /** Whether a statement, command or request of the app names this source. `method` is that of a call, such as `SendMessage`. */
+  isNamedIn(text: string, source: string, method?: string): boolean;
   /** What reports call one of `Habits.counters`. Undefined if the name is not one that this kind gives. */
   labelOfCounter?(name: string): string | undefined;
   /** What these messages would create, and `prepare` should create before them as `Habits.missing`. */

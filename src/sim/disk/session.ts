@@ -145,7 +145,7 @@ export class Session implements Disk {
 
   /** Carries out an operation in its own event. Calls `resolve` or `reject` in that event, unless the process has died. */
   submit<T>(request: Request, effect: Effect<T>, resolve: (value: T) => void, reject: (error: unknown) => void): void {
-    const { operation, path, length = 0, refusal } = request;
+    const { operation, length = 0, refusal } = request;
     const { host } = this.device;
     this.#announce(request);
     // Code of a dead incarnation gets no answer and affects neither faults nor random streams.
@@ -155,7 +155,7 @@ export class Session implements Disk {
     const complete = (): void => {
       this.#inFlight.delete(carryOut);
       if (verdict?.kind === 'crash' && verdict.when === 'before') {
-        host.kill(this.owner, `disk: killed before ${operation} of ${path}`);
+        this.#kill('before', request);
         return;
       }
       let value: T;
@@ -165,7 +165,7 @@ export class Session implements Disk {
         reject(error);
         return;
       }
-      if (verdict?.kind === 'crash') host.kill(this.owner, `disk: killed after ${operation} of ${path}`);
+      if (verdict?.kind === 'crash') this.#kill('after', request);
       else resolve(value);
     };
     const mayBeDone = refusal === undefined && verdict?.kind !== 'fail' && !(verdict?.kind === 'crash' && verdict.when === 'before');
@@ -180,15 +180,19 @@ export class Session implements Disk {
    * effect. Throws `ProcessEnded` if the process is dead, also if a fault kills it now.
    */
   performNow<T>(request: Request, effect: Effect<T>): T {
-    const { operation, path, refusal } = request;
-    const { host } = this.device;
+    const { refusal } = request;
     this.#announce(request);
     if (!this.owner.alive) throw new ProcessEnded(this.owner);
     const verdict = refusal === undefined ? this.#ask(request) : undefined;
     if (verdict?.kind !== 'crash') return this.#carryOut(request, verdict, effect);
     if (verdict.when === 'after') this.#carryOut(request, verdict, effect);
-    host.kill(this.owner, `disk: killed ${verdict.when} ${operation} of ${path}`);
+    this.#kill(verdict.when, request);
     throw new ProcessEnded(this.owner);
+  }
+
+  #kill(when: 'before' | 'after', { operation, path }: Request): void {
+    const interrupted = when === 'before' ? { operation, path, isRepeated: false } : undefined;
+    this.device.host.kill(this.owner, `disk: killed ${when} ${operation} of ${path}`, interrupted);
   }
 
   /** The incarnation has ended. Returns how many pending changes were still carried out. */

@@ -1,5 +1,6 @@
 /** The part of the kernel that simulated devices use (disk, database, services, network). Tests can implement it without a kernel. */
 import type { CallTracker } from '../../core/calls.js';
+import type { Interrupted } from '../../core/observed.js';
 import type { Micros, NodeId, Random, TraceValue } from '../../core/ports.js';
 import type { WorldEvent } from '../../core/trace.js';
 import type { Judge } from '../../core/seams.js';
@@ -56,7 +57,7 @@ export interface Host {
   /** Index of the trace event that the next event of this step follows from. A host without a trace has none. */
   cause?: number;
   /** Kills the process immediately. Nothing that it still does in this step has an effect, and it never runs again. */
-  kill(owner: Incarnation, reason: string): void;
+  kill(owner: Incarnation, reason: string, interrupted?: Interrupted): void;
 }
 
 /**

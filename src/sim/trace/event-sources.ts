@@ -1,10 +1,11 @@
 /** What is known of an event before it is emitted, for recorded runs. It is no part of the event: it names files, or would change the hash. */
-import type { Observed } from '../../core/observed.js';
+import type { Interrupted, Observed } from '../../core/observed.js';
 import type { ProgramEvent } from '../../core/ports.js';
 
 export interface Kept {
   /** The line of the user's code. */
-  readonly source?: string;
+  readonly source?: string | undefined;
+  readonly interrupted?: Interrupted | undefined;
   /** Of an error that the event reports. */
   readonly stack?: string;
   /** The index of the `send` event of a client, whose source the event of a server gets. */

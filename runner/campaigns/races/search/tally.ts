@@ -19,6 +19,8 @@ export type Explored = Pick<
 > & {
   /** There are requests that should write, and none changes anything that is compared. */
   readonly hasNoEffect?: true;
+  /** See `Study.uncompared`. */
+  readonly uncompared?: readonly string[];
 };
 
 export const untestedId = (count: string): string => `races/untested/${count}`;
@@ -112,6 +114,7 @@ export class Tally {
     const writers = studies.flatMap((study) => study.writers);
     return {
       ...(writers.length > 0 && !writers.some(({ isVisible }) => isVisible) && { hasNoEffect: true }),
+      uncompared: distinct(studies.flatMap(({ uncompared }) => uncompared)),
       tried: { requests: profiles.length, ...this.#counts, kinds, runs: counts.cold + counts.warm, warmRuns: counts.warm },
       ...(this.#rules.length > 0 && { rules: this.#rules }),
       participants: joinedParticipants([...profiles.map(({ name }) => ({ name, trials: {} })), ...this.#participants]),

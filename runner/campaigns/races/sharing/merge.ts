@@ -99,12 +99,15 @@ function excusesIn(all: Explored['excuses']): Explored['excuses'] {
 
 function exploredIn(shards: Shards): Explored {
   const all = shards.map(({ searched }) => searched.explored);
-  const union = (field: 'notTried' | 'notCompared' | 'notes'): readonly string[] => [...new Set(all.flatMap((one) => one[field]))];
+  const union = (field: 'notTried' | 'notCompared' | 'notes' | 'uncompared'): readonly string[] => [
+    ...new Set(all.flatMap((one) => one[field] ?? [])),
+  ];
   const caveats = new Map(all.flatMap((one) => one.caveats).map((caveat) => [caveat.id, caveat]));
   const rules = joinedChecks(all.flatMap((one) => one.rules ?? []));
   const requestsLeftOut = Math.min(...all.map((one) => one.requestsLeftOut ?? 0));
   return {
     ...(all.every(({ hasNoEffect }) => hasNoEffect) && { hasNoEffect: true }),
+    uncompared: union('uncompared'),
     tried: triedIn(shards),
     ...(requestsLeftOut > 0 && { requestsLeftOut }),
     ...(rules.length > 0 && { rules }),

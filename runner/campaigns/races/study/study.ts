@@ -66,6 +66,8 @@ export interface Study {
   readonly notTried: readonly string[];
   readonly notes: readonly string[];
   readonly caveats: readonly Caveat[];
+  /** What requests send, and no trial can compare. */
+  readonly uncompared: readonly string[];
   /** The requests that should write, each with whether a trial could show anything of its work. */
   readonly writers: readonly { readonly name: string; readonly isVisible: boolean }[];
 }
@@ -219,7 +221,7 @@ function effectsOfWriters(
   all: readonly Studied[],
   { caveats, habits, idle }: Basics,
   comparer: Comparer,
-): Pick<Study, 'caveats' | 'writers'> {
+): Pick<Study, 'caveats' | 'uncompared' | 'writers'> {
   const writing = all.filter(({ request }) => !request.isQuery);
   const isLate = ({ request }: Alone): boolean => caveats.some(({ id }) => id === lateWorkId(request.name));
   const ineffective = writing.filter(
@@ -228,8 +230,10 @@ function effectsOfWriters(
   // State in memory may show in the response alone, as the next number or as a rejection.
   const respondsAlike = ({ inTurn, again }: Studied): boolean =>
     inTurn[0]?.status === again.status && comparer.differing(responseFacts(inTurn.slice(0, 1)), responseFacts([again])).length === 0;
+  const uncompared = all.flatMap((one) => uncomparedOf(one, habits, idle));
   return {
-    caveats: [...caveats, ...ineffective.map(withoutEffect), ...all.flatMap((one) => uncomparedOf(one, habits, idle))],
+    caveats: [...caveats, ...ineffective.map(withoutEffect), ...uncompared.map(({ caveat }) => caveat)],
+    uncompared: uncompared.map(({ what }) => what),
     writers: writing.map((one) => ({ name: one.request.name, isVisible: !ineffective.includes(one) || !respondsAlike(one) })),
   };
 }

@@ -7,7 +7,11 @@ import { callSource } from '../../../../src/races/sources.js';
 import { pollSource } from '../../../../src/races/tolerances/polls.js';
 import type { Alone, Idle } from './studying.js';
 
-const ID = 'races/uncompared/';
+export interface Uncompared {
+  /** As `ignore` would name it. */
+  readonly what: string;
+  readonly caveat: Caveat;
+}
 
 const pathsIn = (facts: readonly Fact[]): ReadonlySet<string> =>
   new Set(leavesIn(facts.map(([, value]) => ['', value])).map(({ path }) => path));
@@ -22,22 +26,21 @@ function hiddenInPolls({ result, state }: Alone, { polls = [] }: Habits, { surve
   return polls.map(({ source }) => source).filter(hidesWork);
 }
 
-export function uncomparedOf(alone: Alone, habits: Habits, idle: Idle): readonly Caveat[] {
+export function uncomparedOf(alone: Alone, habits: Habits, idle: Idle): readonly Uncompared[] {
   const isIgnored = matcherOf(idle.survey.options.ignore);
-  const caveatsOf = (all: readonly string[], why: string): readonly Caveat[] =>
+  const entriesOf = (all: readonly string[], why: string): readonly Uncompared[] =>
     all
       .filter((what) => !isIgnored(what))
       .map((what) => ({
-        id: ID + what,
-        text: `'${what}' of ${alone.request.name} cannot be compared, because ${why}. Check it in a simulation, and add it to 'ignore'.`,
+        what,
+        caveat: {
+          id: `races/uncompared/${what}`,
+          text: `'${what}' of ${alone.request.name} cannot be compared, because ${why}. Check it in a simulation, and add it to 'ignore'.`,
+        },
       }));
   const unseen = alone.result.messages.filter(({ leavesNoState }) => leavesNoState === true).map(({ text }) => text);
   return [
-    ...caveatsOf(hiddenInPolls(alone, habits, idle), 'it looks like what the service sends without any request'),
-    ...caveatsOf(unique(unseen), 'it is no HTTP/1 request or mail, and no store keeps it'),
+    ...entriesOf(hiddenInPolls(alone, habits, idle), 'it looks like what the service sends without any request'),
+    ...entriesOf(unique(unseen), 'it is no HTTP/1 request or mail, and no store keeps it'),
   ];
 }
-
-/** As entries of "not tried". */
-export const uncomparedIn = (caveats: readonly Pick<Caveat, 'id'>[]): readonly string[] =>
-  caveats.filter(({ id }) => id.startsWith(ID)).map(({ id }) => `whether '${id.slice(ID.length)}' is repeated or lost; a caveat says why`);

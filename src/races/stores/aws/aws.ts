@@ -114,6 +114,6 @@ export const awsKind: StoreKind = {
   },
   isOfMessages: (source) => !source.startsWith(resourceSource('bucket', '')),
   // Polls would fill the steps of a finding.
-  isNamedIn: (text, source) => !text.includes('(ReceiveMessage)') && text.includes(source.slice(source.lastIndexOf(' ') + 1)),
+  isNamedIn: (text, source, method) => method !== 'ReceiveMessage' && text.includes(source.slice(source.lastIndexOf(' ') + 1)),
   open: (host) => new AwsStore(accounts.get(host) as Account),
 };
