@@ -4,6 +4,7 @@ import type { StormReporter } from './reporter.js';
 import { failingGapsOf, failsCoverage, type StormReport, whyUndecided } from './storm-report.js';
 import { counted } from './text.js';
 import { type Origin, originText } from './origin.js';
+import { markOf } from './own-mark.js';
 
 export const junit: StormReporter = {
   id: 'junit',
@@ -15,6 +16,7 @@ export function junitSuite(command: string, cases: readonly TestCase[], { wallMs
   const seconds = (wallMs / 1_000).toFixed(3);
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
+    `<!-- ${markOf('junit')} -->`,
     '<testsuites>',
     `  <testsuite name="kelpie-dst ${command}" tests="${cases.length}" failures="${failures}" errors="0" skipped="0" time="${seconds}">`,
     ...(origin === undefined ? [] : [`    <properties><property name="origin" value="${escaped(originText(origin))}"/></properties>`]),

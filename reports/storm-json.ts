@@ -2,6 +2,7 @@
 import { listedGroups } from './failure-groups.js';
 import type { StormReporter } from './reporter.js';
 import { jsonDocument } from './json-document.js';
+import { formatOf } from './own-mark.js';
 
 export const stormJson: StormReporter = {
   id: 'storm-json',
@@ -20,6 +21,6 @@ export const stormJson: StormReporter = {
         causes: causes.map(({ id, needs }) => ({ id, needs })),
       }),
     );
-    return jsonDocument({ ...storm, groups });
+    return jsonDocument({ ...formatOf('storm-report'), ...storm, groups });
   },
 };

@@ -149,6 +149,7 @@ test('the terminal says which machines shared a storm, and that it lost its Redi
 
 test('JSON is the report as it is, with its groups', () => {
   expect(JSON.parse(stormJson.report(bad))).toEqual({
+    format: 'kelpie-dst-storm-report',
     ...bad,
     groups: bad.failures.map(({ count, reproduce }) => expect.objectContaining({ count, reproduce })),
   });

@@ -4,6 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { gunzipSync, gzipSync } from 'node:zlib';
+import { markOf } from '../own-mark.js';
 
 export interface PageDocument {
   readonly title: string;
@@ -44,6 +45,7 @@ export function htmlOf(page: PageDocument): string {
   }
   return [
     '<!doctype html>',
+    `<!-- ${markOf('page')} -->`,
     '<html lang="en">',
     '<head>',
     '<meta charset="utf-8">',

@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
+import { formatOf } from '../../reports/own-mark.js';
 import { isWithin } from '../../src/node/loader/places.js';
 import { isPackaged } from '../../src/node/loader/resolution.js';
 import { adoptInputs, takeInputs } from '../../src/node/real-inputs.js';
@@ -75,8 +76,10 @@ export class InputRecord {
     // A command that was killed may have left half a line, whose results were not stored either.
     const whole = text.slice(0, text.lastIndexOf('\n') + 1);
     if (whole !== text) writeFileSync(this.#path, whole);
-    for (const line of whole.split('\n').slice(0, -1))
-      for (const [key, digest] of Object.entries(JSON.parse(line) as Entries)) this.#entries.set(key, digest);
+    for (const line of whole.split('\n').slice(0, -1)) {
+      const { format: _, ...entries } = JSON.parse(line) as Entries;
+      for (const [key, digest] of Object.entries(entries)) this.#entries.set(key, digest);
+    }
     const unset = namedVariables().map((name) => `variable ${name}`);
     const changes = [...new Set([...this.#entries.keys(), ...unset])]
       .filter((key) => this.#digestNow(key) !== (this.#entries.get(key) ?? ''))
@@ -95,7 +98,7 @@ export class InputRecord {
     if (added.length === 0) return;
     for (const [key, digest] of added) this.#entries.set(key, digest);
     try {
-      appendFileSync(this.#path, `${JSON.stringify(Object.fromEntries(added))}\n`);
+      appendFileSync(this.#path, `${JSON.stringify({ ...formatOf('inputs'), ...Object.fromEntries(added) })}\n`);
     } catch (error) {
       throw unwritten(this.#path, 'inputs of the runs', error);
     }

@@ -1,5 +1,5 @@
 /** `races`: finds races and partial writes in a service, by comparing concurrent and interrupted requests with serial ones. */
-import { jsonDocument } from '../../reports/json-document.js';
+import { racesJson } from '../../reports/races/races-json.js';
 import type { RacesReport } from '../../reports/races/races-report.js';
 import { summaryText } from '../../reports/races/races-text.js';
 import { EXIT } from '../../src/core/run.js';
@@ -49,7 +49,7 @@ async function races(args: RacesArguments, signal: AbortSignal): Promise<number>
 
 /** Throws the first error of a file that could not be written, after the report. */
 async function printAndWrite(report: RacesReport, { args, reporting, out }: Opened, lastLine: string): Promise<void> {
-  if (args.json) printJson(jsonDocument(report));
+  if (args.json) printJson(racesJson(report));
   else printText(summaryText(report));
   await reporting.writes.attempt(writeReport(out, report));
   const writingPages = writeRacesPages(out, report).then((index) => {

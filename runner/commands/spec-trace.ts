@@ -37,6 +37,7 @@ import type { Invariant } from '../../src/core/invariant.js';
 import { TraceSecrets } from '../spec-checking/traces/trace-secrets.js';
 import { onlyJudgedEvents } from '../spec-checking/traces/judged-events.js';
 import type { Scenario } from '../../src/core/scenario.js';
+import { markOf } from '../../reports/own-mark.js';
 import { refuseForeign } from '../files/foreign-files.js';
 
 const TRACE_FLAGS = {
@@ -364,7 +365,7 @@ async function write(folder: string, { module, source, config, others = [] }: Mo
   refuseForeign(join(folder, `${module}.${existsSync(join(folder, `${module}.tla`)) ? 'tla' : 'cfg'}`));
   try {
     await mkdir(folder, { recursive: true });
-    await writeWhole(join(folder, `${module}.tla`), source);
+    await writeWhole(join(folder, `${module}.tla`), `\\* ${markOf('trace-module')}\n${source}`);
     await writeWhole(join(folder, `${module}.cfg`), config);
     // The directory may be that of the spec itself.
     for (const other of others)

@@ -1,6 +1,7 @@
 // @module-tag slow
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { hasMark } from '../../reports/own-mark.js';
 import { UserProject } from '../fixtures/user-project.js';
 import { isForeign } from './foreign-files.js';
 
@@ -43,7 +44,7 @@ test('a command replaces what kelpie-dst has written, and a file that the user n
     'failures/01-assert-it-is-wrong-2.json',
   ];
   for (const path of [...ofStorm.map((name) => `found/${name}`), 'raced/report.json', 'raced/junit.xml']) {
-    expect([project.read(path) !== '', isForeign(join(project.directory, path))], path).toEqual([true, false]);
+    expect([hasMark(project.read(path)), isForeign(join(project.directory, path))], path).toEqual([true, false]);
   }
   expect(project.read('found/failures/01-assert-it-is-wrong.txt')).toBe(MINE);
   expect(project.shell('kelpie-dst shrink 1 --scenario ./one.sim.js --out named.json').code).toBe(1);

@@ -2,7 +2,7 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { masked, maskedData } from '../../../reports/credentials.js';
-import { jsonDocument } from '../../../reports/json-document.js';
+import { racesJson } from '../../../reports/races/races-json.js';
 import type { RaceFinding, RacesReport } from '../../../reports/races/races-report.js';
 import { racesJunit, titleOf } from '../../../reports/races/races-text.js';
 import { counted } from '../../../reports/text.js';
@@ -80,7 +80,7 @@ export async function writeReport(out: string, report: RacesReport): Promise<voi
   const index = join(out, 'index.html');
   refuseForeign(json, junit);
   try {
-    await writeResult(json, 'report', jsonDocument(report));
+    await writeResult(json, 'report', racesJson(report));
     await writeResult(junit, 'report', racesJunit(maskedData(report)));
     // The index of an earlier search must not stand for this one either.
     if (!isForeign(index)) await rm(index, { force: true });

@@ -26,6 +26,7 @@ import { restored } from '../../../src/core/secrets/references.js';
 import { MASK } from '../../../src/core/secrets/known-secrets.js';
 import { upgradedBatch, upgradedHeader } from '../../stored/storm.js';
 import { INPUTS_FILE, InputRecord } from '../input-record.js';
+import { formatOf } from '../../../reports/own-mark.js';
 import { refuseForeign } from '../../files/foreign-files.js';
 
 const VERSION = 2;
@@ -49,6 +50,7 @@ const HEADER = z.strictObject({
     .optional(),
 });
 export const BATCH_SCHEMA = z.strictObject({
+  format: z.literal('kelpie-dst-results').optional(),
   results: z.array(SEED_RESULT_SCHEMA),
   visits: z.array(VISITS_SCHEMA),
   examination: EXAMINATION_SCHEMA.optional(),
@@ -176,7 +178,7 @@ export class Store {
     const descriptor = this.#descriptor;
     if (descriptor === undefined) throw new Error('the store is closed');
     this.#inputs?.update();
-    const line = Buffer.from(`${JSON.stringify(batch)}\n`);
+    const line = Buffer.from(`${JSON.stringify({ ...formatOf('results'), ...batch })}\n`);
     const { size } = fstatSync(descriptor);
     try {
       // One call may write only a part.

@@ -1,4 +1,5 @@
 /** The text of a confirmation script. What comes from the user's service is in it only as JSON. */
+import { markOf } from '../../../../reports/own-mark.js';
 import type { ExportedData, ExportedRequest } from '../../../../src/races/exported-trial.js';
 import { MONGODB } from '../../../../src/servers/mongodb/protocol.js';
 
@@ -24,7 +25,8 @@ export interface Race {
   readonly rejections: readonly number[];
 }
 
-const HEAD = `// Repeats a race on a real server. It REPLACES THE DATA of the database, and the server makes its usual calls to other services.
+const HEAD = `// ${markOf('script')}
+// Repeats a race on a real server. It REPLACES THE DATA of the database, and the server makes its usual calls to other services.
 // Run it in the project. Exit codes: 1 if the race has happened, 0 if not, 2 if it could not be tried.
 import { createRequire } from 'node:module';
 import { setTimeout as sleep } from 'node:timers/promises';
