@@ -1,6 +1,6 @@
 import { defineConfig, type TestProjectConfiguration } from 'vitest/config';
 import { BUSY_PROCESS_FLAGS, YOUNG_MB } from './runner/runs/engine-flags.js';
-import { WITHOUT_CALL_COUNTS } from './src/servers/postgres/engine/compiler-flags.js';
+import { WITHOUT_CALL_COUNTS } from './src/node/wasm-flags.js';
 import { CostliestFiles } from './tools/suite/costliest-files.js';
 import { NoSkips } from './tools/suite/skips.js';
 import { mayHaveTests, needsOwnProcess, testFiles, type Tier, tierOfFile } from './tools/suite/tiers.js';

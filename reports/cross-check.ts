@@ -27,7 +27,7 @@ export interface CrossCheck {
   readonly version: string;
   /** Only the specs of which the run had a step. */
   readonly specs: readonly SpecCrossCheck[];
-  /** The scenario declares that none of the specs describes it, as drills do. */
+  /** The scenario declares that none of the specs describes it. */
   readonly isWithoutSpecs?: true;
 }
 

@@ -45,4 +45,4 @@ export function seenText({ invariant, seen, history, sentence, wrongValues: [wro
 }
 
 export const stepText = ({ drill, name, lines = [] }: DrillStep): string =>
-  `'${name}' of the drill ${drill}${lines.length === 0 ? '' : `, at ${lines.join(', called from ')}`}`;
+  `'${name}' of ${drill}${lines.length === 0 ? '' : `, at ${lines.join(', called from ')}`}`;

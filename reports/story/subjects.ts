@@ -47,7 +47,7 @@ function echoesIn(events: readonly TraceEvent[]): ReadonlySet<TraceEvent> {
 export class Subjects {
   readonly #run: Run;
   readonly #trace: readonly TraceEvent[];
-  /** Of the step of a drill, if the run has steps. */
+  /** Of the scripted step, if the run has such steps. */
   readonly #firstIndex: number;
   readonly #scores = new Map<TraceEvent, number>();
   /** Shown whatever their score is, the most important first. */
@@ -176,7 +176,7 @@ export class Subjects {
     const decisions = before.filter((event) => hasTrait(event, 'about-host') && hosts.has(event.meaning?.host ?? event.node));
     if (this.#subjects.size === 0) this.#score(decisions, (importance) => importance - DISTANCE.host);
     this.#scoreWorld(before, since, hosts);
-    // All of a drill's step concerns its expectation, and a system without subjects or links gives no better lead.
+    // All of a scripted step concerns its expectation, and a system without subjects or links gives no better lead.
     const isUnlinked = this.#subjects.size === 0 && !this.#trace.some((event) => linksOf(event).length > 0);
     const telling = before.filter((event) => importanceOf(event) >= IMPORTANCE.telling).slice(-STEPS_BACK_MAX);
     if (this.#firstIndex > 0 || isUnlinked) this.#context.push(...withoutRepetitions(telling).slice(-CORE_MAX).toReversed());

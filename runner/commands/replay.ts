@@ -1,6 +1,6 @@
 /** `replay`: a saved failure again, and whether it is still there. */
 import { EXIT } from '../../src/core/run.js';
-import { optimiseLate } from '../../src/servers/postgres/engine/compiler-flags.js';
+import { optimiseLate } from '../../src/node/wasm-flags.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import type { Command } from './command.js';
 import { printLogs } from './debug-flags.js';

@@ -1,5 +1,5 @@
 /** Prepares the process, and then runs the command line. */
-import { stopCountingCalls } from '../../src/servers/postgres/engine/compiler-flags.js';
+import { stopCountingCalls } from '../../src/node/wasm-flags.js';
 import { runsOnlyKelpie } from '../cases/only-kelpie.js';
 import { useCompileCache } from '../files/compile-cache.js';
 import { writeOutputWhole } from '../output/whole-output.js';

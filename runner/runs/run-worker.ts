@@ -4,7 +4,7 @@ import type { Printed } from '../../src/core/printed-output.js';
 import type { Case, Run } from '../../src/core/run.js';
 import { withoutSecrets } from '../../src/core/secrets/known-secrets.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { expectRuns } from '../../src/servers/postgres/engine/compiler-flags.js';
+import { expectRuns } from '../../src/node/wasm-flags.js';
 import { type AskedCase, drawAsked } from '../cases/asked-case.js';
 import { BUILT_IN_URL } from '../cases/built-in.js';
 import { type Discoveries, discoveries } from '../cases/discoveries.js';

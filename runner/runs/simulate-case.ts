@@ -6,7 +6,7 @@ import type { LateTracker } from '../spec-checking/conformance/tracker.js';
 import type { SpecSteps } from '../spec-checking/follow/follow.js';
 import { RunSpecs } from '../spec-checking/run-specs.js';
 import { waysOf } from '../spec-checking/spec-ways.js';
-import { withDrillLines } from './drill-lines.js';
+import { withStepLines } from './step-lines.js';
 import type { Progress } from './progress.js';
 import { recordingOf } from './recording/recording.js';
 import { withSourceFiles } from './source-frames.js';
@@ -116,7 +116,7 @@ export async function simulateCase(
       invariantBatch,
     });
     const { reason, violations } = simulated.run;
-    const located = { ...simulated.run, violations: violations.map(withDrillLines), ...(reason && { reason: withSourceFiles(reason) }) };
+    const located = { ...simulated.run, violations: violations.map(withStepLines), ...(reason && { reason: withSourceFiles(reason) }) };
     return { ...simulated, run: located, specs };
   };
   const isBatched = batched && judged && scenario.invariants.length >= BATCHED_MIN;

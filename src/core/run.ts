@@ -233,18 +233,21 @@ export interface Violation {
   readonly isTimeout?: true;
   /** The assertion of a library that has failed inside the check. */
   readonly assertion?: FailedAssertion;
-  /** Of a failure in one of Kelpie's drills. */
+  /** Of a failure in a scenario that plays scripted steps. */
   readonly step?: DrillStep;
 }
 
-/** The step of a drill in which a run has failed. */
+/** The scripted step in which a run has failed. */
 export interface DrillStep {
+  /** The id of the scenario. */
   readonly drill: string;
   readonly name: string;
   /** Where an expectation has failed, as `file:line` from the root of this package, the innermost first. */
   readonly lines?: readonly string[];
   /** Commands replace it with `lines`. */
   readonly stack?: string;
+  /** A regular expression for the files of `stack` that belong in `lines`. Commands remove it. */
+  readonly filePattern?: string;
 }
 
 /** What `node:assert`, Chai or the `expect` of a test runner has thrown. */

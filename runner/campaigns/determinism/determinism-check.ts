@@ -7,7 +7,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import type { Case } from '../../../src/core/run.js';
 import { TIMER_MILLIS_MAX } from '../../../src/core/time.js';
 import { discoveries } from '../../cases/discoveries.js';
-import { OPTIMISED_LATE, WITHOUT_CALL_COUNTS } from '../../../src/servers/postgres/engine/compiler-flags.js';
+import { OPTIMISED_LATE, WITHOUT_CALL_COUNTS } from '../../../src/node/wasm-flags.js';
 import { BUSY_PROCESS_FLAGS } from '../../runs/engine-flags.js';
 import { CHECKS_PER_TIMEOUT, HANG_TIMEOUT_MS, LOADING_MS_MAX, WALL_FACTOR } from '../../runs/stall.js';
 import type { WatchedPool } from '../../runs/watched-pool.js';

@@ -1,5 +1,5 @@
 /** What the flags of `storm` ask for, checked before anything runs. */
-import { expectRuns } from '../../../src/servers/postgres/engine/compiler-flags.js';
+import { expectRuns } from '../../../src/node/wasm-flags.js';
 import { type Acceptance, readAcceptance } from '../../campaigns/storm/causes/acceptance.js';
 import type { Plan } from '../../campaigns/storm/plan.js';
 import { Store } from '../../campaigns/storm/store.js';

@@ -11,6 +11,9 @@ const SHOWN_LENGTH_MAX = 300;
 /** Through the rig and the functions that steps share. */
 const FRAMES_MAX = 12;
 
+/** Not those of the rig, which only passes an expectation on. */
+const STEP_FILES = String.raw`scenarios/drills/(?!rig/)[\w/-]+\.ts`;
+
 /** No part of their events, since a stack names the paths of a machine. */
 const stacks = new WeakMap<object, string>();
 
@@ -101,7 +104,7 @@ export const expectations: CountingInvariant<EventBody> = {
       const stack = stacks.get(body) ?? '';
       const subject = body.given === undefined ? body.what : `${body.what} (${body.given})`;
       const violation = violationAt(event, `${subject}: ${body.expected}`, `${body.what}: ${body.seen}`);
-      return { ...violation, finding: body.what, step: { drill: '', name: '', stack } };
+      return { ...violation, finding: body.what, step: { drill: '', name: '', stack, filePattern: STEP_FILES } };
     },
   }),
 };

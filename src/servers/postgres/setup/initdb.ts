@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Build } from '../binary/builds.js';
-import { suspendOptimising } from '../engine/compiler-flags.js';
+import { suspendOptimising } from '../../../node/wasm-flags.js';
 import type { FileTree } from '../engine/files.js';
 import { SETUP_MICROS } from '../../schema/schema.js';
 import { DATA_DIRECTORY } from '../engine/machine.js';

@@ -1,8 +1,8 @@
 // @own-process It changes flags of V8, and must begin with those of a user's test runner.
 import http from 'node:http';
 import { expect, test } from 'vitest';
-import { resultOf } from '../../../node/fixtures/result-of.js';
-import { expectRuns, suspendOptimising, tuneCompiler } from './compiler-flags.js';
+import { resultOf } from './fixtures/result-of.js';
+import { expectRuns, suspendOptimising, tuneCompiler } from './wasm-flags.js';
 
 const fetched = () =>
   resultOf(async (sim) => {

@@ -1,7 +1,6 @@
 /**
- * Lets V8 optimise PostgreSQL only where that saves more than it costs. V8 has no such setting for one module, so a flag holds for all
- * WebAssembly of its process. Our commands may set one at their start, and the library only when it starts PostgreSQL. None changes what a
- * program does.
+ * Lets V8 optimise a large module of WebAssembly, such as PostgreSQL, only where that saves more than it costs. A flag holds for all WebAssembly
+ * of its process. So our commands may set one at their start, and the library only when it starts such a module. None changes what a program does.
  */
 import { setFlagsFromString } from 'node:v8';
 
@@ -29,7 +28,7 @@ export function optimiseLate(): void {
   setFlagsFromString(OPTIMISED_LATE);
 }
 
-/** Call it before PGlite is compiled. */
+/** Call it before a large module is compiled. */
 export function tuneCompiler(): void {
   if (hasFewRuns) for (const flag of NEVER_OPTIMISED) setFlagsFromString(flag);
 }
