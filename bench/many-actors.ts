@@ -8,7 +8,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DEFAULT_CONFIG, type KelpieConfig } from '../src/kelpie/settings/config.js';
 import { failOverNode } from '../src/kelpie/fixtures/dead-node.js';
-import { correctParts } from '../src/kelpie/parts.js';
 import type { Micros, NodeId } from '../src/core/ports.js';
 import type { PeerAddress } from '../src/real/tcp-transport.js';
 import type { BenchRow } from './bench.js';
@@ -125,7 +124,7 @@ async function rowsOf(sizes: readonly number[], config: KelpieConfig, settleMill
       config,
       settleMillis,
     );
-    const { micros, reads } = await failOverNode(actors, correctParts, config, SIMULATED_MICROS_MAX);
+    const { micros, reads } = await failOverNode(actors, config, SIMULATED_MICROS_MAX);
     first ??= { activationsPerSecond, activationMicros };
     const limit = (config.leaseMicros + detectionMicros(config) + WORK_MICROS) / 1_000;
     const less = { bench, goal: 1, lessIsBetter: true } as const;

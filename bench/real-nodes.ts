@@ -5,7 +5,6 @@ import type { KelpieConfig } from '../src/kelpie/settings/config.js';
 import { actorRef } from '../src/kelpie/values/ids.js';
 import { Membership } from '../src/kelpie/membership/membership.js';
 import { KelpieNode } from '../src/kelpie/node.js';
-import { correctParts } from '../src/kelpie/parts.js';
 import type { NodeId, ProgramEvent } from '../src/core/ports.js';
 import { checkNodeConfig } from '../src/real/node-config.js';
 import { realPlatform } from '../src/real/platform.js';
@@ -51,7 +50,7 @@ export async function startRealNode({ node: name, folder, config, addresses, hea
   if (address === undefined) throw new Error(`${name} does not listen`);
   addresses.set(name, address);
   const services = [new Membership({ seeds: [...addresses.keys()].filter((peer) => peer !== name) })];
-  const node = new KelpieNode({ ...platform, tracer, transport }, { config, parts: correctParts, actors, services });
+  const node = new KelpieNode({ ...platform, tracer, transport }, { config, actors, services });
   await node.start();
   return {
     node,

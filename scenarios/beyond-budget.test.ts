@@ -6,12 +6,11 @@ import { draw } from '../runner/cases/draw.js';
 import type { Run } from '../src/core/run.js';
 import type { Scenario } from '../src/core/scenario.js';
 import { SECOND } from '../src/core/time.js';
-import type { KelpieParts } from '../src/kelpie/parts.js';
 import { simulate } from '../src/sim/simulate.js';
 import { tornCheckpoints } from './wal/torn-checkpoints.js';
 import { walModel } from './wal/wal-model.js';
 
-async function runsOf(scenario: Scenario<KelpieParts>, only: readonly string[], seeds: number): Promise<readonly Run[]> {
+async function runsOf(scenario: Scenario, only: readonly string[], seeds: number): Promise<readonly Run[]> {
   const runs: Run[] = [];
   for (let seed = 0; seed < seeds; seed++) {
     const drawn = draw(seed, scenario, { faults, only, profile: 'beyond-budget', chaosMicros: 10 * SECOND });

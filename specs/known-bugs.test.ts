@@ -10,6 +10,7 @@ import { RunSpecs } from '../runner/spec-checking/run-specs.js';
 import { catalogue } from '../scenarios/kelpie-catalogue.js';
 import { simulate } from '../src/sim/simulate.js';
 import { mappings } from './index.js';
+import { withBug } from '../runner/cases/with-bug.js';
 
 const SCENARIOS = {
   KelpieWAL: ['wal-recovery', 'agent-calls', 'aimed-crashes'],
@@ -26,9 +27,8 @@ const bugs = catalogue.bugs.flatMap((bug) => {
 async function rejectionOf(run, scenario, bug, mapping) {
   const specs = new RunSpecs([{ mapping, tracker: undefined }], { tlc: true });
   await simulate(run, {
-    scenario: { ...scenario, invariants: [] },
+    scenario: { ...(await withBug(scenario, bug, catalogue)).scenario, invariants: [] },
     faults: catalogue.faults,
-    parts: bug.parts(scenario.parts),
     conformance: specs.conformance,
     witnesses: specs.witnesses(false),
   });

@@ -8,7 +8,7 @@ import { draw } from '../runner/cases/draw.js';
 import { CasePool } from '../runner/runs/case-pool.js';
 import { WatchedPool } from '../runner/runs/watched-pool.js';
 import { catalogue } from '../scenarios/kelpie-catalogue.js';
-import type { KnownBug } from '../src/core/known-bug.js';
+import type { Bug } from '../src/core/known-bug.js';
 import { type Case, EXIT } from '../src/core/run.js';
 import { type CauseShown, causeShown } from './cause-check.js';
 
@@ -22,7 +22,7 @@ const pool = new WatchedPool({ workers: 1 });
 const cases = new CasePool({ workers: 1, pool, catalogueUrl: BUILT_IN_URL });
 
 /** Of the first violation of a run in which the bug's own check fires, since that is what `run` reports. */
-async function smallFailureOf(bug: KnownBug): Promise<Case | undefined> {
+async function smallFailureOf(bug: Bug): Promise<Case | undefined> {
   const { id, scenarios = catalogue.scenarios.map((one) => one.id) } = bug;
   const seeds = Math.ceil(RUNS_MAX / scenarios.length);
   const [storm] = await hunt(bug, { catalogue, catalogueUrl: BUILT_IN_URL, scenarios, bases: [FROM], seeds, pool });

@@ -98,7 +98,6 @@ const catalogues: readonly (readonly [readonly Registered[], (file: SourceFile) 
   [entries('scenario', catalogue.scenarios, pathOfScenario), exportsA('Scenario', ...SUBJECTS)],
   [registeredInvariants, exportsA('Invariant', 'invariants', ...invariantFolders)],
   [registeredMappings, ({ path }) => /^specs\/[^/]+\/mapping\.ts$/.test(path)],
-  [entries('bug', catalogue.bugs, (id) => `scenarios/bugs/${id}.ts`), exportsA('KnownBug', 'scenarios/bugs')],
 ];
 
 const NONE: readonly Finding[] = [];

@@ -12,7 +12,6 @@ import type { Scenario } from '../../src/core/scenario.js';
 import { walRecovery } from '../../scenarios/wal/wal-recovery.js';
 import { zombieOwner } from '../../scenarios/ownership/zombie-owner.js';
 import { KelpieError, type KelpieErrorCode } from '../../src/kelpie/values/errors.js';
-import { correctParts, type KelpieParts } from '../../src/kelpie/parts.js';
 import type { Run } from '../../src/core/run.js';
 import type { EventBody, OperationEvent } from '../../src/kelpie/events/kelpie-events.js';
 import { simulate } from '../../src/sim/simulate.js';
@@ -20,6 +19,10 @@ import { invoked } from '../fixtures/client-operations.js';
 import type { ViolationDetails, Knobs } from '../../src/core/invariant.js';
 import { workSucceeds } from './work-succeeds.js';
 import { SECOND } from '../../src/core/time.js';
+import * as commits from '../../src/kelpie/storage/commit.js';
+import { Wal } from '../../src/kelpie/wal/wal.js';
+import { LeaseJudge } from '../../src/kelpie/ownership/lease-judge.js';
+import { addHooks, replace } from '../../src/kelpie/fixtures/replace.js';
 
 const SEEDS = 25;
 const TIMEOUT_MS = 60_000;
@@ -28,41 +31,34 @@ const FULL_LOG_RUNS = 5;
 const BYTES_MAX = 3_000;
 
 const refuse = (code: KelpieErrorCode) => (): Promise<never> => Promise.reject(new KelpieError(code, 'planted'));
-const withLog = (code: KelpieErrorCode): KelpieParts => ({
-  ...correctParts,
-  wal: { ...correctParts.wal, findOrAppend: refuse(code) },
-});
-const withoutTakeover: KelpieParts = {
-  ...correctParts,
-  leaseJudge(clock) {
-    const judge = correctParts.leaseJudge(clock);
-    judge.expired = () => undefined;
-    return judge;
-  },
-};
+const withLog = (code: KelpieErrorCode) => (): void => replace(Wal.prototype, 'execute', () => refuse(code));
+const withCommits = (code: KelpieErrorCode) => (): void => replace(commits, 'commitWrites', () => refuse(code));
+const withoutRenewals = (): void => addHooks({ renew: refuse('store-unavailable') });
+const withoutTakeover = (): void => replace(LeaseJudge.prototype, 'expired', () => () => undefined);
 
 /** The first seed that does not pass. */
-async function firstFailure(scenario: Scenario<KelpieParts>, parts: KelpieParts): Promise<Run> {
+async function firstFailure(scenario: Scenario): Promise<Run> {
   for (let seed = 1; seed <= SEEDS; seed++) {
-    const { run } = await simulate(draw(seed, scenario, { faults }), { scenario, faults, parts });
+    const { run } = await simulate(draw(seed, scenario, { faults }), { scenario, faults });
     if (run.verdict !== 'pass') return run;
   }
   throw new Error(`all ${SEEDS} seeds of ${scenario.id} pass`);
 }
 
-describe.each<[string, Scenario<KelpieParts>, KelpieParts, string]>([
+describe.each<[string, Scenario, () => void, string]>([
   ['a log that rejects every argument', walRecovery, withLog('invalid-argument'), 'work-succeeds'],
   ['a log that is always full', { ...walRecovery, mainFaults: {} }, withLog('overloaded'), 'work-succeeds'],
   ['a log that is always full, below agents', kelpieCluster, withLog('overloaded'), 'settings-are-kept'],
-  ['renewals that always fail', leaseHandover, { ...correctParts, renew: refuse('store-unavailable') }, 'leases-are-renewed'],
+  ['renewals that always fail', leaseHandover, withoutRenewals, 'leases-are-renewed'],
   ['leases that are never taken over', zombieOwner, withoutTakeover, 'leases-are-taken-over'],
-  ['commits that always fail', kelpieCluster, { ...correctParts, commit: refuse('store-unavailable') }, 'work-succeeds'],
-  ['conflicts without a retry', kelpieCluster, { ...correctParts, commit: refuse('transaction-conflict') }, 'errors-tell-the-truth'],
-])('%s', (_, scenario, parts, invariantId) => {
+  ['commits that always fail', kelpieCluster, withCommits('store-unavailable'), 'work-succeeds'],
+  ['conflicts without a retry', kelpieCluster, withCommits('transaction-conflict'), 'errors-tell-the-truth'],
+])('%s', (_, scenario, plant, invariantId) => {
   it(`violates ${invariantId}`, { tags: 'slow', timeout: TIMEOUT_MS }, async () => {
+    plant();
     // That table would notice some of these failures first.
     const beside = invariantsWith(scenario.invariants, (id) => id !== 'alarms-match-troubles');
-    const { verdict, violations } = await firstFailure({ ...scenario, invariants: beside }, parts);
+    const { verdict, violations } = await firstFailure({ ...scenario, invariants: beside });
     expect({ verdict, invariants: violations.map(({ invariant }) => invariant) }).toEqual({
       verdict: 'violation',
       invariants: [invariantId],
@@ -135,7 +131,7 @@ describe('a log that is full', () => {
   it(
     'violates work-succeeds if it keeps entries for longer than promised',
     async () => {
-      const hoarding: Scenario<KelpieParts> = {
+      const hoarding: Scenario = {
         ...walRecovery,
         serve: (platform, stage) => walRecovery.serve(platform, { ...stage, knobs: { ...stage.knobs, walKeptMicros: 3_600 * SECOND } }),
       };
@@ -149,9 +145,7 @@ describe('a log that is full', () => {
  * Runs without faults whose logs become full. `verdicts` counts them by the violated invariant or the verdict, `refused` those in which an
  * operation was refused because of the log.
  */
-async function runsWithFullLogs(
-  scenario: Scenario<KelpieParts>,
-): Promise<{ readonly verdicts: ReadonlyMap<string, number>; readonly refused: number }> {
+async function runsWithFullLogs(scenario: Scenario): Promise<{ readonly verdicts: ReadonlyMap<string, number>; readonly refused: number }> {
   const verdicts = new Map<string, number>();
   let refused = 0;
   for (let seed = 1; seed <= FULL_LOG_RUNS; seed++) {

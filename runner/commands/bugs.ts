@@ -27,7 +27,7 @@ import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
 import type { Command, Help } from './command.js';
 import { flagWords, toolCommand } from '../../reports/shell-command.js';
-import type { KnownBug } from '../../src/core/known-bug.js';
+import type { Bug } from '../../src/core/known-bug.js';
 import type { Catalogue } from '../../src/core/catalogue.js';
 import { projectWith } from '../cases/project.js';
 
@@ -223,7 +223,7 @@ function firstSeedsOf({ from = [FROM_DEFAULT], storms }: BugsArguments): readonl
 }
 
 /** The bugs that the arguments name. */
-function bugsOf(catalogue: Catalogue, { ids = [], gate, ...args }: BugsArguments, seeds: number): readonly KnownBug[] {
+function bugsOf(catalogue: Catalogue, { ids = [], gate, ...args }: BugsArguments, seeds: number): readonly Bug[] {
   const named = [...new Set(ids)].map((id) => find('bug', catalogue.bugs, id));
   const specified = args['specs-only'] ? catalogue.bugs.filter(({ spec }) => spec !== undefined) : catalogue.bugs;
   const asked = named.length === 0 ? specified : named;
@@ -252,7 +252,7 @@ function readPage(path: string): string {
 }
 
 /** Checks the configuration of the spec that has the same bug. */
-async function specCheckOf({ id, spec }: KnownBug): Promise<CheckRow | undefined> {
+async function specCheckOf({ id, spec }: Bug): Promise<CheckRow | undefined> {
   if (spec === undefined) return undefined;
   const found = readSpecs().find(({ module }) => module === spec.module);
   const config = found?.bugs.find(({ variant }) => variant === spec.config);

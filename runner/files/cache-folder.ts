@@ -1,4 +1,4 @@
-/** The folder for files that kelpie-dst can make again: TLC and the state graphs of specs. */
+/** The folder for files that kelpie-dst can make again: TLC, the state graphs of specs, and bundles of known bugs. */
 import { homedir } from 'node:os';
 import { isAbsolute, join, parse } from 'node:path';
 

@@ -12,10 +12,9 @@ import { CLIENTS, drawRequests, pausingMessage, type RequestOperation, type Surf
 import { performRequests, prepareRequests, type RequestContext, verifyRequests } from '../../scenarios/shared/requests/request-client.js';
 import { AGENT_KNOBS } from '../../scenarios/shared/workloads/agent-program.js';
 import type { Micros, Platform, Random } from '../../src/core/ports.js';
-import type { Caveat, Workload } from '../../src/core/run.js';
+import type { Workload } from '../../src/core/run.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
-import { correctParts, type KelpieParts } from '../../src/kelpie/parts.js';
 import { statedChecks } from '../../src/simulation-api/checks.js';
 import { httpAttempt } from './http-attempt.js';
 import type * as Hosts from './simulated-hosts.js';
@@ -24,11 +23,6 @@ import { underNodeNames } from './replacements.js';
 const SURFACE: Surface = { others: 'counters', requests: [10, 20] };
 const NODES = 3;
 const SERVICES_HOST = 'services';
-
-const WITHOUT_BUG: Caveat = {
-  id: 'bug-without-effect',
-  text: "The known bug had no effect, because 'kelpie-node' runs the unmodified program. Choose another scenario with --scenario.",
-};
 
 /** Node's simulated modules take long to load, and no other scenario of Kelpie needs them. */
 let loaded: typeof Hosts | undefined;
@@ -57,7 +51,7 @@ function drawWorkload(random: Random, chaosMicros: Micros): Workload {
   return { nodes: NODES, clients: client, operations: [pausingMessage(chaosMicros), ...requests, ...maintenance] };
 }
 
-export const kelpieNodeScenario: Scenario<KelpieParts> = {
+export const kelpieNodeScenario: Scenario = {
   id: 'kelpie-node',
   summary: 'Generated clients use three unmodified kelpie-node processes over HTTP, which must behave as the reference model says',
   offers: ['network', 'connections', 'disk', 'process', 'resource', 'clock', 'schedule', 'database'],
@@ -69,7 +63,7 @@ export const kelpieNodeScenario: Scenario<KelpieParts> = {
   ],
   judgedAs: underNodeNames,
   events: requestEvents,
-  parts: correctParts,
+  parts: undefined,
   knobs: { ...KELPIE_KNOBS, ...AGENT_KNOBS },
   chaosMicros: [4 * SECOND, 8 * SECOND],
   ...KELPIE_TIMING,
@@ -104,7 +98,6 @@ export const kelpieNodeScenario: Scenario<KelpieParts> = {
   },
   serve: () => Promise.reject(new Error('the setup starts the nodes')),
   async setUp(platform, stage) {
-    if (stage.parts !== correctParts) stage.caveat(WITHOUT_BUG);
     // A late message would look like a slow node to the operator.
     if (hasOperator(stage.workload)) stage.evenOutNetwork();
     await hosts().startHosts(platform, stage, SERVICES_HOST);

@@ -29,7 +29,6 @@ import { NodeCluster } from '../../src/fixtures/node-cluster.js';
 import type { OperationEvent } from '../../src/kelpie/events/kelpie-events.js';
 import type { AgentView } from '../../src/kelpie/agents/agent-service.js';
 import { PLACEMENT_STRATEGIES } from '../../src/kelpie/settings/config.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import type { NodeId, Platform, ProgramEvent, TraceValue } from '../../src/core/ports.js';
 import { RealClock } from '../../src/real/clock.js';
 import { openEmbeddedDatabase } from '../../src/real/embedded-database.js';
@@ -223,7 +222,7 @@ async function onRealNodes(run: Case): Promise<History> {
     }
   };
 
-  const stage: Stage<KelpieParts> = { workload: run.workload, knobs: run.knobs, parts: kelpieCluster.parts, hosts: {} };
+  const stage: Stage = { workload: run.workload, knobs: run.knobs, parts: kelpieCluster.parts, hosts: {} };
   await asClient('observer', async (platform) => kelpieCluster.setUp?.(platform, stage));
   record('', { type: 'phase', phase: 'chaos' } as ProgramEvent);
   const clients = Array.from({ length: run.workload.clients }, (_, i) => i + 1);

@@ -14,6 +14,7 @@ import type { Simulated, SimulateOptions, Tracking } from '../../src/sim/simulat
 import { type Catalogue, isBuiltIn } from '../../src/core/catalogue.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import type { TraceListener } from '../../src/core/trace.js';
+import { type Planted, withBug } from '../cases/with-bug.js';
 
 /** Why a case cannot be run at all, in words. */
 export type Refusal = string;
@@ -91,16 +92,18 @@ export async function simulateCase(
   const mappings = (judged ? (catalogue.specified?.get(scenario.id) ?? catalogue.mappings ?? []) : []).filter(
     ({ module }) => scenario.withoutSpecs?.includes(module) !== true,
   );
+  const planted: Planted =
+    bug === undefined ? { scenario } : await showingLife(withBug(scenario, bug, catalogue), BEFORE_START, watching.onProgress);
   const ways =
     own?.filter(({ mapping }) => mappings.includes(mapping)).map((tracker) => ({ mapping: tracker.mapping, tracker })) ??
     (await waysOf(mappings));
   const once = async (invariantBatch: number): Promise<Simulated & { readonly specs: RunSpecs }> => {
     const specs = new RunSpecs(ways, { ...run, skipsPaths });
     const simulated = await simulate(run, {
-      scenario: judged ? scenario : { ...scenario, invariants: [] },
+      scenario: judged ? planted.scenario : { ...planted.scenario, invariants: [] },
       faults: catalogue.faults,
       isBuiltIn: isBuiltIn(catalogue, run.scenario),
-      ...(bug === undefined ? {} : { parts: bug.parts(scenario.parts) }),
+      ...(planted.parts && { parts: planted.parts() }),
       ...(watching.record === true ? recordingOf(scenario, catalogue, isBuiltIn(catalogue, run.scenario), onRecorded) : {}),
       // Otherwise a scenario that keeps no logs would print in every rerun.
       ...(watching.prints !== true && { onOutput: () => undefined }),
@@ -110,8 +113,13 @@ export async function simulateCase(
       witnesses: specs.witnesses(watching.record === true),
       invariantBatch,
     });
-    const { reason, violations } = simulated.run;
-    const located = { ...simulated.run, violations: violations.map(withDrillLines), ...(reason && { reason: withSourceFiles(reason) }) };
+    const { reason, violations, caveats = [] } = simulated.run;
+    const located = {
+      ...simulated.run,
+      violations: violations.map(withDrillLines),
+      ...(reason && { reason: withSourceFiles(reason) }),
+      ...(planted.caveat && { caveats: [planted.caveat, ...caveats] }),
+    };
     return { ...simulated, run: located, specs };
   };
   const isBatched = batched && judged && scenario.invariants.length >= BATCHED_MIN;
@@ -134,9 +142,14 @@ export async function simulateCase(
 }
 
 const BEAT_MS = 500;
+const BEFORE_START = { events: 0, simMicros: 0 };
 
-/** The judges of steps have bounds of their own, and the watchdog must not take the wait for a hang. */
-async function showingLife<T>(work: Promise<T>, { events, simMicros }: Run, onProgress: Watching['onProgress']): Promise<T> {
+/** The watchdog must not take the wait for a bundler, or for the judges of steps, for a hang. */
+async function showingLife<T>(
+  work: Promise<T>,
+  { events, simMicros }: Pick<Run, 'events' | 'simMicros'>,
+  onProgress: Watching['onProgress'],
+): Promise<T> {
   const beating = setInterval(() => onProgress?.(events, simMicros, ''), BEAT_MS);
   try {
     return await work;

@@ -6,19 +6,20 @@ import { readFileSync } from 'node:fs';
 import { SourceMap, type SourceMapPayload, type SourceMapping } from 'node:module';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
+import { editedSourceMap } from '../cases/edits/bundle-cache.js';
 
 const OWN = packageRoot();
 const BUILT = `${pathToFileURL(OWN).href}/dist/`;
 /** Vitest names files by their paths. */
 const PLACE = /(?<=\(|at (?:async )?)((?:file:\/\/|\/|[a-z]:[\\/]).*?\.js)(?:\?\S*?)?:(\d+):(\d+)(?=\)?$)/gim;
 
-/** By the address of a bundled file. The build has a fixed number of them. */
+/** By the address of a bundled file. The build and the known bugs have a fixed number of them. */
 const maps = new Map<string, SourceMap | undefined>();
 
 function mapOf(url: string): SourceMap | undefined {
   if (!maps.has(url)) {
     try {
-      maps.set(url, new SourceMap(JSON.parse(readFileSync(new URL(`${url}.map`), 'utf8')) as SourceMapPayload));
+      maps.set(url, new SourceMap(JSON.parse(editedSourceMap(url) ?? readFileSync(new URL(`${url}.map`), 'utf8')) as SourceMapPayload));
     } catch {
       // The frame is still of use as it is.
       maps.set(url, undefined);

@@ -3,7 +3,6 @@
  * also write in `onActivate` and `onDeactivate`. Calls arrive while an activation begins or ends. Some invocations fail after they have
  * written: the next deactivation must not save what they left in memory.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { activationGoals, commitGoals, seen } from '../shared/builders/coverage-goals.js';
 import { SPOILS } from '../shared/workloads/notebook-actors.js';
 import type { NotebookOperation } from '../shared/workloads/notebook-client.js';
@@ -14,7 +13,7 @@ import { drawBurstMoments, drawOperations, pickHot } from '../shared/workloads/d
 const DIARIES = ['diary:d1', 'diary:d2', 'diary:d3'];
 const KINDS = ['write', 'write', 'write', 'read', 'spoil', 'spoil', 'repeat'] as const;
 
-export const actorLifecycle: Scenario<KelpieParts> = notebookScenario({
+export const actorLifecycle: Scenario = notebookScenario({
   id: 'actor-lifecycle',
   summary: 'Actors are activated, deactivated when idle, and activated again while calls arrive',
   sometimes: {

@@ -2,7 +2,6 @@
  * More calls than the cluster can handle: bursts hit one slow actor and nodes with short queues. A refused call must get an error and an
  * accepted call an answer, and no queue may exceed its limit.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { loadGoals } from '../shared/builders/coverage-goals.js';
 import type { NotebookOperation } from '../shared/workloads/notebook-client.js';
 import { notebookScenario } from '../shared/builders/notebook-scenario.js';
@@ -11,7 +10,7 @@ import { drawBurstMoments, drawOperations, drawChainOrder, pickHot, numbered } f
 
 const BOOKS = numbered('notebook:b', 3);
 
-export const backpressure: Scenario<KelpieParts> = notebookScenario({
+export const backpressure: Scenario = notebookScenario({
   id: 'backpressure',
   summary: 'Bursts of calls overload slow actors and nodes with short queues',
   sometimes: loadGoals,

@@ -3,7 +3,6 @@
  * return to a notebook that is still waiting. Routes become stale when actors move and nodes die. However often a call is forwarded,
  * delayed or repeated, it must take effect once and get an answer.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { Migrations } from '../../src/kelpie/migration/migrations.js';
 import { callGoals } from '../shared/builders/coverage-goals.js';
 import type { NotebookOperation } from '../shared/workloads/notebook-client.js';
@@ -64,4 +63,4 @@ const scenario = notebookScenario({
   },
 });
 
-export const forwarding: Scenario<KelpieParts> = { ...scenario, mainFaults: { 'resource/out-of-memory': 4 } };
+export const forwarding: Scenario = { ...scenario, mainFaults: { 'resource/out-of-memory': 4 } };

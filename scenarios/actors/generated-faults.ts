@@ -1,11 +1,10 @@
 /** Generated actors while commits conflict, responses are lost and nodes stop in every run, so that their code runs again and again. */
 import type { Scenario } from '../../src/core/scenario.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { STEADY_NETWORK } from '../shared/builders/busy-scenario.js';
 import { commitGoals, seen } from '../shared/builders/coverage-goals.js';
 import { programScenario } from '../shared/programs/program-scenario.js';
 
-export const generatedFaults: Scenario<KelpieParts> = programScenario({
+export const generatedFaults: Scenario = programScenario({
   id: 'generated-faults',
   summary: 'The code of generated actors runs again after conflicts, lost responses and lost nodes',
   sometimes: {

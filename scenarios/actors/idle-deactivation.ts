@@ -2,7 +2,6 @@
  * Each actor is called again just before, at, or just after the end of its idle time. So calls meet activations that are ending, and an
  * actor starts on one node while it ends on another. What `onDeactivate` writes must be neither lost nor applied twice.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { activationGoals, registryGoals } from '../shared/builders/coverage-goals.js';
 import type { NotebookOperation } from '../shared/workloads/notebook-client.js';
 import { notebookScenario } from '../shared/builders/notebook-scenario.js';
@@ -14,7 +13,7 @@ const IDLE_MICROS = 200_000;
 /** Calls come up to this long after a multiple of the idle time. */
 const JITTER_MICROS = 20_000;
 
-export const idleDeactivation: Scenario<KelpieParts> = notebookScenario({
+export const idleDeactivation: Scenario = notebookScenario({
   id: 'idle-deactivation',
   summary: 'Actors are called at the very moment at which they are deactivated as idle',
   sometimes: {

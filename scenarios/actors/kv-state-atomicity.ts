@@ -3,7 +3,6 @@
  * total in the state and its accounts in keys. Many transfers exceed the balance, which the ledger notices only after it has written a key.
  * Commits conflict, fail or get no answer, and nodes die in between.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { bankActors } from '../shared/workloads/bank.js';
 import { BankClient, type BankOperation } from '../shared/workloads/bank-client.js';
 import { kelpieScenario } from '../shared/builders/kelpie-scenario.js';
@@ -25,7 +24,7 @@ const SMALL_OPERATIONS: readonly BankOperation[] = [
   { ...SMALL_MOVE, op: 'c2-0', client: 2, to: 'a3', amount: 2 * OPENING },
 ];
 
-export const kvStateAtomicity: Scenario<KelpieParts> = kelpieScenario({
+export const kvStateAtomicity: Scenario = kelpieScenario({
   id: 'kv-state-atomicity',
   summary: 'Clients overdraw the accounts of one ledger while commits to the database fail',
   invariants: allInvariantsExcept(),

@@ -3,13 +3,12 @@
  * repeated, so large results are read back. The audit at the end finds chunks that were left behind.
  */
 import type { Scenario } from '../../src/core/scenario.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { STEADY_NETWORK } from '../shared/builders/busy-scenario.js';
 import { seen } from '../shared/builders/coverage-goals.js';
 import { only } from '../shared/programs/generate.js';
 import { programScenario } from '../shared/programs/program-scenario.js';
 
-export const largeState: Scenario<KelpieParts> = programScenario({
+export const largeState: Scenario = programScenario({
   id: 'large-state',
   summary: 'States, values and results outgrow a chunk and a batch of a range read, shrink again, and are read by newer code',
   sometimes: { 'result rejected for its size': seen('invoke.end', ({ outcome }) => outcome === 'too-large') },

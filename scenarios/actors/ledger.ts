@@ -5,7 +5,6 @@
  *
  * Beside the ledgers run the actors of `applications/`, which only their owners' rules judge.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { SECOND } from '../../src/core/time.js';
 import { Reminders } from '../../src/kelpie/reminders/reminders.js';
 import {
@@ -93,7 +92,7 @@ const scenario = kelpieScenario({
   },
 });
 
-export const ledger: Scenario<KelpieParts> = {
+export const ledger: Scenario = {
   ...scenario,
   convergenceMicros: scenario.convergenceMicros + DAYS_MICROS,
   drawRollout: drawApplicationRollout,

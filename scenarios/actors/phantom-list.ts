@@ -3,12 +3,11 @@
  * and must leave all lists unchanged.
  */
 import type { Scenario } from '../../src/core/scenario.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { commitGoals, seen } from '../shared/builders/coverage-goals.js';
 import { only } from '../shared/programs/generate.js';
 import { programScenario } from '../shared/programs/program-scenario.js';
 
-export const phantomList: Scenario<KelpieParts> = programScenario({
+export const phantomList: Scenario = programScenario({
   id: 'phantom-list',
   summary: 'Keys are listed while the same invocation writes and deletes them',
   sometimes: {

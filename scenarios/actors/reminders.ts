@@ -2,7 +2,6 @@
  * Durable timers. Clients set, replace and cancel reminders, some of which repeat or fail at first. Meanwhile nodes die and return, actors move,
  * and clocks jump. Every due time must take effect once, and after healing all reminders must fire. Some seeds then let weeks pass.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { Migrations } from '../../src/kelpie/migration/migrations.js';
 import { Reminders } from '../../src/kelpie/reminders/reminders.js';
 import { alarmType } from '../shared/workloads/alarm-actor.js';
@@ -25,7 +24,7 @@ const NODES = 3;
 const DISTANT_MAX = 2;
 const ALARMS = numbered('a', 2);
 
-export const reminders: Scenario<KelpieParts> = kelpieScenario({
+export const reminders: Scenario = kelpieScenario({
   id: 'reminders',
   summary: 'Durable timers are set, replaced, cancelled and moved, and each due time must take effect once',
   invariants: allInvariantsExcept('conservation'),

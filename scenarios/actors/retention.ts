@@ -4,7 +4,6 @@
  *
  * No fault holds back messages or pauses a node: a copy of a request that arrives after its outcome has expired takes effect again.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import type { Micros } from '../../src/core/ports.js';
 import { AgentClient, type AgentOperation, MESSAGES } from '../shared/workloads/agent-client.js';
 import { agentProgram } from '../shared/workloads/agent-program.js';
@@ -25,7 +24,7 @@ const PAUSE_MICROS_MAX: Micros = 3 * SECOND;
 const BOOK = 'notebook:b1';
 const AGENT = 'g1';
 
-export const retention: Scenario<KelpieParts> = kelpieScenario({
+export const retention: Scenario = kelpieScenario({
   id: 'retention',
   summary: 'Outcomes, idempotency keys and the journal expire during the run, and outages last longer than they are kept',
   invariants: allInvariantsExcept('conservation'),

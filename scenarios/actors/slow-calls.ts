@@ -2,7 +2,6 @@
  * Calls that wait for something slow between reading and writing, as actors do that ask a model. Some take longer than a transaction may
  * last, and some longer than their callers wait.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { loadGoals, seen } from '../shared/builders/coverage-goals.js';
 import type { NotebookOperation } from '../shared/workloads/notebook-client.js';
 import { notebookScenario } from '../shared/builders/notebook-scenario.js';
@@ -12,7 +11,7 @@ import { SECOND } from '../../src/core/time.js';
 
 const BOOKS = numbered('notebook:b', 3);
 
-export const slowCalls: Scenario<KelpieParts> = notebookScenario({
+export const slowCalls: Scenario = notebookScenario({
   id: 'slow-calls',
   summary: 'Calls take longer than a transaction or their callers wait',
   sometimes: {

@@ -1,7 +1,6 @@
 /** Reminders repeat while reads of the database take longer than an invocation may. A run that was stopped meanwhile must start no code. */
 import { SECOND } from '../../src/core/time.js';
 import type { Scenario } from '../../src/core/scenario.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { Reminders } from '../../src/kelpie/reminders/reminders.js';
 import { STEADY_NETWORK } from '../shared/builders/busy-scenario.js';
 import { goalsOf, reminderGoals } from '../shared/builders/coverage-goals.js';
@@ -44,4 +43,4 @@ const scenario = kelpieScenario({
   },
 });
 
-export const slowReminders: Scenario<KelpieParts> = { ...scenario, network: STEADY_NETWORK, mainFaults: { 'database/slow-read': 4 } };
+export const slowReminders: Scenario = { ...scenario, network: STEADY_NETWORK, mainFaults: { 'database/slow-read': 4 } };

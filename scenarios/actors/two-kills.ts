@@ -5,7 +5,6 @@
 import { Attached } from '../../src/core/attached.js';
 import type { ActorType } from '../../src/kelpie/actor/actor.js';
 import { Membership } from '../../src/kelpie/membership/membership.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import type { Clock, Micros, NodeId } from '../../src/core/ports.js';
 import { trialGoals } from '../shared/builders/coverage-goals.js';
 import { FAST_FAILOVER_KNOBS } from '../shared/builders/fast-failover.js';
@@ -98,7 +97,7 @@ const notebooks = notebookScenario({
   },
 });
 
-export const twoKills: Scenario<KelpieParts> = {
+export const twoKills: Scenario = {
   ...notebooks,
   startsHosts: true,
   async setUp(platform, stage) {

@@ -3,7 +3,6 @@
  * agent that does not exist. Agents in the chain are busy, get deleted, or run on a node that dies. Every waiting agent must get an answer
  * or an error in the end, and no cycle of agents may wait for itself.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import type { Random } from '../../src/core/ports.js';
 import type { AgentOperation } from '../shared/workloads/agent-client.js';
 import { agentScenario } from '../shared/builders/agent-scenario.js';
@@ -62,4 +61,4 @@ const scenario = agentScenario({
 });
 
 // A step that waits for another agent is long, so a stop usually has one to hand over.
-export const agentCalls: Scenario<KelpieParts> = { ...scenario, aimsAt: ['service'], mainFaults: { 'crash/graceful-stop': 2 } };
+export const agentCalls: Scenario = { ...scenario, aimsAt: ['service'], mainFaults: { 'crash/graceful-stop': 2 } };

@@ -2,7 +2,6 @@
  * Several users create, update, read, list and delete agents, again and again under the same names. An acknowledged change must be visible
  * at once and after every crash. A deleted agent must stay deleted, even if its last activation ends late.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import type { AgentOperation } from '../shared/workloads/agent-client.js';
 import { agentScenario } from '../shared/builders/agent-scenario.js';
 import { activationGoals, agentGoals, agentLifecycleGoals, goalsOf } from '../shared/builders/coverage-goals.js';
@@ -12,7 +11,7 @@ import { drawBurstMoments, drawOperations, pickHot } from '../shared/workloads/d
 const PERMANENT = ['g1', 'g2'] as const;
 const TEMPORARY = ['v1', 'v2'];
 
-export const agentCrud: Scenario<KelpieParts> = agentScenario({
+export const agentCrud: Scenario = agentScenario({
   id: 'agent-crud',
   summary: 'Agents are created, updated, listed and deleted again and again under the same names',
   sometimes: {

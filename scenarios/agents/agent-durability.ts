@@ -5,7 +5,6 @@
 import { SECOND } from '../../src/core/time.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { AGENT_KNOBS, agentProgram } from '../shared/workloads/agent-program.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { STEADY_NETWORK } from '../shared/builders/busy-scenario.js';
 import { activationGoals, commitGoals, goalsOf } from '../shared/builders/coverage-goals.js';
 import { kelpieScenario } from '../shared/builders/kelpie-scenario.js';
@@ -62,7 +61,7 @@ const scenario = kelpieScenario({
   },
 });
 
-export const agentDurability: Scenario<KelpieParts> = {
+export const agentDurability: Scenario = {
   ...scenario,
   network: STEADY_NETWORK,
   mainFaults: { 'database/conflict': 3, 'database/commit-unknown-lost': 2, 'database/slow-read': 3, 'database/transaction-too-old': 5 },

@@ -3,7 +3,6 @@
  * request must be executed once and get the same answer every time. Another request under the same key must be refused. Both must hold on
  * every node and after every crash.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { AgentClient, type AgentOperation, type Repetition } from '../shared/workloads/agent-client.js';
 import { agentProgram } from '../shared/workloads/agent-program.js';
 import { kelpieScenario, type WorkloadClient } from '../shared/builders/kelpie-scenario.js';
@@ -35,7 +34,7 @@ class RepeatingClient implements WorkloadClient<KeyedOperation> {
   }
 }
 
-export const agentIdempotency: Scenario<KelpieParts> = kelpieScenario({
+export const agentIdempotency: Scenario = kelpieScenario({
   id: 'agent-idempotency',
   summary: 'Requests are repeated under one idempotency key, and keys are reused for other requests',
   invariants: allInvariantsExcept('conservation'),

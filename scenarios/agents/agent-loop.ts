@@ -3,7 +3,6 @@
  * answer nonsense or do not answer, and nodes die between two steps. Every accepted message must come to an end. A tool call that is not
  * repeatable must not run twice, and no message may exceed its iterations.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import type { AgentOperation } from '../shared/workloads/agent-client.js';
 import { agentScenario } from '../shared/builders/agent-scenario.js';
 import { agentGoals, agentLifecycleGoals, goalsOf, loopGoals } from '../shared/builders/coverage-goals.js';
@@ -64,4 +63,4 @@ const looping = agentScenario({
 });
 
 /** Without aimed faults, which seldom let a message get past its model to a tool. */
-export const agentLoop: Scenario<KelpieParts> = { ...looping, mainFaults: { 'service/tool-fail': 5 } };
+export const agentLoop: Scenario = { ...looping, mainFaults: { 'service/tool-fail': 5 } };

@@ -8,7 +8,6 @@ import type { Platform, Random, Services } from '../../src/core/ports.js';
 import type { Workload } from '../../src/core/run.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { agentGoals, goalsOf, loopGoals } from '../shared/builders/coverage-goals.js';
 import { kelpieScenario } from '../shared/builders/kelpie-scenario.js';
 import { allInvariantsExcept, type ClientContext, clientContext } from '../shared/builders/kelpie-system.js';
@@ -78,7 +77,7 @@ const scenario = kelpieScenario<AgentWorkload, RequestOperation, ReturnType<type
   verify: verifyRequests,
 });
 
-export const generatedAgents: Scenario<KelpieParts> = {
+export const generatedAgents: Scenario = {
   ...scenario,
   aimsAt: ['service'],
   // A node writes each step to its journal just before it carries it out.

@@ -4,7 +4,6 @@
  */
 import type { Scenario } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { agentScenario } from '../shared/builders/agent-scenario.js';
 import { goalsOf, walGoals } from '../shared/builders/coverage-goals.js';
 import type { AgentOperation } from '../shared/workloads/agent-client.js';
@@ -51,7 +50,7 @@ const scenario = agentScenario({
   },
 });
 
-export const longPauses: Scenario<KelpieParts> = {
+export const longPauses: Scenario = {
   ...scenario,
   // On a slow network, the pauses end before the others have filled a file.
   network: { latencyMicrosMin: 100, latencyMicrosMax: 1_000, jitterMicros: 0, tailOneIn: 0, bytesPerSecond: 0 },

@@ -5,7 +5,6 @@
  * database.
  */
 import type { Json } from '../../src/kelpie/values/json.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import type { Micros, Random } from '../../src/core/ports.js';
 import { all, type AnswerCheck, hasFormOf, mustFail } from '../shared/workloads/answer-checks.js';
 import { type HistoryEntry, type Outcome, LONG_DEADLINE_MICROS } from '../shared/workloads/history.js';
@@ -113,7 +112,7 @@ function drawMemoryChange(random: Random, op: string, kinds: readonly MemoryChan
   }
 }
 
-export const memoryTiers: Scenario<KelpieParts> = kelpieScenario({
+export const memoryTiers: Scenario = kelpieScenario({
   id: 'memory-tiers',
   summary: 'The memory of agents is filled to its limits, expires, and is changed concurrently',
   invariants: allInvariantsExcept('conservation'),
@@ -126,8 +125,8 @@ export const memoryTiers: Scenario<KelpieParts> = kelpieScenario({
   offers: ['network', 'process', 'schedule', 'database', 'cluster'],
   knobs: { idleMicros: { min: 50_000, max: 5_000_000, normal: 500_000 } },
   targetActor: 'mind:m1',
-  program: (platform, { parts }) => ({
-    actors: [mindType({ ...parts.memory, pageSize: (max) => batchSize(platform, max, 'kv/short-page') })],
+  program: (platform) => ({
+    actors: [mindType((max) => batchSize(platform, max, 'kv/short-page'))],
   }),
   openClient: (context) => new MemoryClient(context),
   draw(random, chaosMicros) {

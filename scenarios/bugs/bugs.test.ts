@@ -1,22 +1,26 @@
 /**
- * Every known bug replaces existing parts and names the check that catches it. `npm run check -- bugs` searches all of them in the
+ * Every known bug still fits the runtime and names the check that catches it. `npm run check -- bugs` searches all of them in the
  * storm of CI.
  */
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseSync } from 'oxc-parser';
 import { describe, expect, it } from 'vitest';
 import { faults } from '../../faults/index.js';
 import { invariants } from '../../invariants/index.js';
 import { find } from '../../runner/cases/catalogue.js';
 import { draw } from '../../runner/cases/draw.js';
 import { readSpecs } from '../../runner/spec-checking/model-checkers/spec-catalogue.js';
-import { fullUnless, scaled } from '../../src/fixtures/effort.js';
-import { correctParts, type KelpieParts } from '../../src/kelpie/parts.js';
+import { scaled } from '../../src/fixtures/effort.js';
 import { idsOf } from '../../src/core/invariant.js';
-import { type Run, VERDICTS } from '../../src/core/run.js';
+import { VERDICTS } from '../../src/core/run.js';
 import { simulate } from '../../src/sim/simulate.js';
-import { kelpieCluster } from '../cluster/kelpie-cluster.js';
 import { scenarios } from '../index.js';
-import type { Scenario } from '../../src/core/scenario.js';
 import { bugs } from './index.js';
+import { editedSources } from '../../runner/cases/edits/edited-source.js';
+import { loadEditedBuiltIn } from '../../runner/cases/built-in.js';
+import { editedBundle } from '../../runner/cases/edits/edited-bundle.js';
+import { SHARED_MODULES } from '../../runner/real-node/edited-kelpie.js';
 
 const TIMEOUT_MS = 60_000;
 const REPAIRED_SEEDS = scaled(15);
@@ -26,18 +30,28 @@ const specs = readSpecs();
 const mirrorOf = (module: string, operator: string | undefined): string | undefined =>
   invariants.find(({ spec }) => spec === `${module}!${operator}`)?.id;
 
-async function runOf(seed: number, scenario: Scenario, parts: unknown): Promise<Run> {
-  return (await simulate(draw(seed, scenario, { faults }), { scenario, faults, parts })).run;
-}
+it('a bundle has no copy of the simulator or its core', { tags: 'slow' }, async () => {
+  const { inputs } = await editedBundle({ entry: 'scenarios/runnable.ts', edits: [], shared: [...SHARED_MODULES.keys()] });
+  const copied = inputs.filter((path) => /^src\/(?:core|sim)\//.test(path));
+  expect(copied, 'add those that Kelpie imports to SHARED_MODULES').toEqual([]);
+});
+
+it('every file of bugs is registered, and no id is there twice', async () => {
+  const files = readdirSync(import.meta.dirname).filter((name) => !['bug.ts', 'bugs.test.ts', 'index.ts'].includes(name));
+  const modules: Record<string, typeof bugs>[] = await Promise.all(files.map((name) => import(join(import.meta.dirname, name))));
+  const ids = modules.flatMap((module) => Object.values(module).flat()).map(({ id }) => id);
+  expect(bugs.map(({ id }) => id)).toEqual(ids.toSorted());
+  expect(new Set(ids).size).toBe(ids.length);
+});
 
 describe.each(bugs.map((bug) => [bug.id, bug] as const))('%s', (_, bug) => {
-  it('replaces one or two parts and keeps the others', () => {
-    const parts = bug.parts(correctParts) as KelpieParts;
-    const names = Object.keys(correctParts) as (keyof KelpieParts)[];
-    expect(Object.keys(parts).sort()).toEqual([...names].sort());
-    const replaced = names.filter((name) => parts[name] !== correctParts[name]);
-    expect(replaced.length).toBeGreaterThan(0);
-    expect(replaced.length).toBeLessThanOrEqual(2);
+  it('has edits that still fit the runtime, and compile', () => {
+    expect(bug.edits).not.toEqual([]);
+    for (const edits of [bug.edits, bug.repaired ?? []]) {
+      for (const [path, source] of editedSources(edits)) {
+        expect(parseSync(path, source, { showSemanticErrors: true }).errors.map(({ message }) => message)).toEqual([]);
+      }
+    }
   });
 
   it('names an invariant or a verdict, and scenarios that have that check', () => {
@@ -75,12 +89,11 @@ it.each(mainOperators)('a bug violates the invariant that mirrors %s!%s', (modul
 
 for (const { id, repaired, scenarios: own = [] } of bugs) {
   if (repaired === undefined) continue;
-  const isQuick = id === 'racy-claim' || id === 'stale-blob-wins';
-  it(`the code of ${id} passes without its defect`, { tags: ['slow', ...fullUnless(isQuick)], timeout: 2 * TIMEOUT_MS }, async () => {
-    for (const scenario of [...own.map((name) => find('scenario', scenarios, name)), kelpieCluster]) {
-      const correct = scenario.parts as KelpieParts;
+  it(`the code of ${id} passes without its defect`, { tags: 'slow', timeout: 2 * TIMEOUT_MS }, async () => {
+    const edited = await loadEditedBuiltIn(repaired);
+    for (const scenario of [...own, 'kelpie-cluster'].map((name) => find('scenario', edited.scenarios, name))) {
       for (let seed = 1; seed <= REPAIRED_SEEDS; seed++) {
-        const { verdict, violations } = await runOf(seed, scenario, { ...correct, ...repaired(correct) });
+        const { verdict, violations } = (await simulate(draw(seed, scenario, { faults }), { scenario, faults })).run;
         expect({ scenario: scenario.id, seed, verdict, violations }).toMatchObject({ verdict: 'pass', violations: [] });
       }
     }

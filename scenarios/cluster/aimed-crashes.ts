@@ -5,7 +5,6 @@
 import type { Micros } from '../../src/core/ports.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { act, preset, type Step } from '../composed/preset.js';
 import { aimedStrikes, type Strikes } from '../composed/troubles/aimed-strikes.js';
 import { interruptedChanges } from '../composed/troubles/interrupted-changes.js';
@@ -60,7 +59,7 @@ const MOMENTS: readonly Moment[] = [
 const workAt = (atMicros: Micros, work: readonly Work[]): readonly Step[] =>
   work.map((one) => ({ ...one, atMicros, deadlineMicros: DEADLINE_MICROS }));
 
-export const aimedCrashes: Scenario<KelpieParts> = preset({
+export const aimedCrashes: Scenario = preset({
   id: 'aimed-crashes',
   summary: 'Nodes of a whole cluster end in the middle of a migration, a message, or the use of a key, a reminder or a sandbox',
   sometimes: {

@@ -1,5 +1,4 @@
 /** The cluster of `kelpie-cluster` with sandboxes as well. Only here does every family of faults meet every subsystem. */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { CLUSTER } from '../shared/builders/cluster-scenario.js';
 import { type BoxOperation, type ClusterWorkload, drawClusterWorkload } from '../shared/workloads/cluster-workload.js';
 import { sandboxFailoverGoals } from '../shared/builders/coverage-goals.js';
@@ -8,7 +7,7 @@ import { type Scenario, serverIds } from '../../src/core/scenario.js';
 
 const BOXES = numbered('s', 2);
 
-export const clusterSandboxes: Scenario<KelpieParts> = {
+export const clusterSandboxes: Scenario = {
   ...CLUSTER,
   id: 'cluster-sandboxes',
   summary: 'A whole cluster also runs programs in sandboxes, under every family of faults',

@@ -4,7 +4,6 @@
  */
 import type { Scenario } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { Reminders } from '../../src/kelpie/reminders/reminders.js';
 import { goalsOf, reminderGoals } from '../shared/builders/coverage-goals.js';
 import { kelpieScenario } from '../shared/builders/kelpie-scenario.js';
@@ -58,4 +57,4 @@ const waiting = kelpieScenario({
   },
 });
 
-export const databaseOutages: Scenario<KelpieParts> = { ...waiting, mainFaults: { 'database/outage': 1 } };
+export const databaseOutages: Scenario = { ...waiting, mainFaults: { 'database/outage': 1 } };

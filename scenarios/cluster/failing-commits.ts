@@ -1,11 +1,10 @@
 /** Each transaction of a busy cluster may conflict, hang, or end with an unknown result, including those that recover from the previous failure. */
 import type { Scenario } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { busyScenario } from '../shared/builders/busy-scenario.js';
 import { activationGoals, commitGoals, goalsOf, leaseGoals, migrationGoals, seen } from '../shared/builders/coverage-goals.js';
 
-export const failingCommits: Scenario<KelpieParts> = busyScenario({
+export const failingCommits: Scenario = busyScenario({
   id: 'failing-commits',
   summary: 'The transactions of a busy cluster fail in every way, many times in each run',
   sometimes: {

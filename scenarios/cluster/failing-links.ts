@@ -1,11 +1,10 @@
 /** Forwarded calls and the steps of migrations get lost, or arrive after their senders have given up. */
 import type { Scenario } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { busyScenario } from '../shared/builders/busy-scenario.js';
 import { callGoals, goalsOf, migrationGoals, seen } from '../shared/builders/coverage-goals.js';
 
-export const failingLinks: Scenario<KelpieParts> = busyScenario({
+export const failingLinks: Scenario = busyScenario({
   id: 'failing-links',
   summary: 'The messages of a busy cluster are lost and delayed, many times in each run',
   sometimes: {

@@ -3,11 +3,10 @@ import type { Scenario } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
 import { Membership } from '../../src/kelpie/membership/membership.js';
 import { Migrations } from '../../src/kelpie/migration/migrations.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { BUSY_NODES, busyScenario } from '../shared/builders/busy-scenario.js';
 import { goalsOf, leaseGoals, memberGoals, registryGoals, seen, stopGoals } from '../shared/builders/coverage-goals.js';
 
-export const failingNodes: Scenario<KelpieParts> = busyScenario({
+export const failingNodes: Scenario = busyScenario({
   id: 'failing-nodes',
   summary: 'The nodes of a busy cluster are stopped, killed and paused, many times in each run',
   sometimes: {

@@ -1,12 +1,11 @@
 /** The work and the faults of `kelpie-cluster`, with the short leases and timeouts that the manual recommends for a fast failover. */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { CLUSTER } from '../shared/builders/cluster-scenario.js';
 import { goalsOf, leaseGoals, memberGoals, reminderGoals } from '../shared/builders/coverage-goals.js';
 import { FAST_FAILOVER_KNOBS } from '../shared/builders/fast-failover.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
 
-export const fastFailoverCluster: Scenario<KelpieParts> = {
+export const fastFailoverCluster: Scenario = {
   ...CLUSTER,
   id: 'fast-failover-cluster',
   summary: 'A whole cluster runs with the settings that are recommended for a failover within ten seconds',

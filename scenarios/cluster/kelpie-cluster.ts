@@ -3,7 +3,6 @@
  * change and delete agents, send them messages, and set reminders. Operators migrate actors. Some actors are hot and others cold, and the work comes in bursts. Some
  * seeds add generated actors, and half compare the healed cluster with how it was before. After healing everything is read back.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { CLUSTER } from '../shared/builders/cluster-scenario.js';
 import { drawClusterWorkload, smallClusterWorkload, withPrograms } from '../shared/workloads/cluster-workload.js';
 import {
@@ -37,7 +36,7 @@ function reachable<Name extends string>(
   return Object.fromEntries(Object.entries<CoverageGoal>(goals).filter(([name]) => !without.includes(name as Name)));
 }
 
-export const kelpieCluster: Scenario<KelpieParts> = {
+export const kelpieCluster: Scenario = {
   ...CLUSTER,
   id: 'kelpie-cluster',
   summary: 'A cluster runs a bank and AI agents, and must lose no money and no acknowledged write',

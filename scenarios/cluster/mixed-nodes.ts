@@ -4,7 +4,6 @@
  */
 import type { Scenario } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { busyScenario, STEADY_NETWORK } from '../shared/builders/busy-scenario.js';
 import { seen } from '../shared/builders/coverage-goals.js';
 import { notebookActors } from '../shared/workloads/notebook-actors.js';
@@ -27,4 +26,4 @@ const mixed = busyScenario({
   },
 });
 
-export const mixedNodes: Scenario<KelpieParts> = { ...mixed, buggify: {}, network: FAST_NETWORK };
+export const mixedNodes: Scenario = { ...mixed, buggify: {}, network: FAST_NETWORK };

@@ -5,7 +5,6 @@
 import type { NodeId, Platform, Tracer } from '../../src/core/ports.js';
 import { type Scenario, type Stage } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { actorRef } from '../../src/kelpie/values/ids.js';
 import { CLUSTER } from '../shared/builders/cluster-scenario.js';
 import { goalsOf, memberGoals } from '../shared/builders/coverage-goals.js';
@@ -17,7 +16,7 @@ import { admit, drawMaintenance, isMaintenance, maintain } from '../shared/opera
 import { drawClusterWorkload } from '../shared/workloads/cluster-workload.js';
 
 /** A replacement gets a new name. In `kelpie-node`, it has that of its predecessor. */
-function startFleet(stage: Stage<KelpieParts>): Fleet {
+function startFleet(stage: Stage): Fleet {
   const members = new Set<NodeId>();
   const noteMembership = ({ node, tracer }: Platform): Tracer => ({
     count: (...given) => tracer.count(...given),
@@ -33,7 +32,7 @@ function startFleet(stage: Stage<KelpieParts>): Fleet {
   });
 }
 
-function counterCalls(platform: Platform, stage: Stage<KelpieParts>): CounterCall {
+function counterCalls(platform: Platform, stage: Stage): CounterCall {
   const context = clientContext(platform, stage.workload, { nodes: () => nodesInService(stage) });
   return async (node, id, operation) => {
     const answer = await context.through(node, () => context.client.invoke(actorRef(METER, id), operation, 0));
@@ -41,7 +40,7 @@ function counterCalls(platform: Platform, stage: Stage<KelpieParts>): CounterCal
   };
 }
 
-export const ordinaryDays: Scenario<KelpieParts> = {
+export const ordinaryDays: Scenario = {
   ...CLUSTER,
   id: 'ordinary-days',
   summary: 'Without any fault, an operator restarts nodes, shuts the cluster down, and starts replacements beside their predecessors',

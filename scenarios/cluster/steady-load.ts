@@ -11,7 +11,6 @@ import type { Operation } from '../../src/core/run.js';
 import { type Scenario, serverIds, type Stage } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
 import { Membership } from '../../src/kelpie/membership/membership.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { actorRef } from '../../src/kelpie/values/ids.js';
 import { kelpieScenario } from '../shared/builders/kelpie-scenario.js';
 import { allInvariantsExcept, type ClientContext, NEAR_NETWORK } from '../shared/builders/kelpie-system.js';
@@ -34,12 +33,12 @@ const probes = new Attached<Hosts, Probe>();
 
 class Users {
   readonly #context: ClientContext;
-  readonly #stage: Stage<KelpieParts>;
+  readonly #stage: Stage;
   /** Of each user so far: whether one of their tries succeeds. */
   readonly #visits: Promise<boolean>[] = [];
   #tally: Tally;
 
-  constructor(context: ClientContext, stage: Stage<KelpieParts>) {
+  constructor(context: ClientContext, stage: Stage) {
     this.#context = context;
     this.#stage = stage;
     this.#tally = new Tally(context.platform.clock);
@@ -97,7 +96,7 @@ class Users {
   }
 }
 
-export const steadyLoad: Scenario<KelpieParts> = {
+export const steadyLoad: Scenario = {
   ...kelpieScenario({
     id: 'steady-load',
     summary: 'A steady load with retries goes on through a burst, faults and healing, and must then be served as before',

@@ -8,7 +8,6 @@ import { type Scenario, serverIds, type Stage } from '../../src/core/scenario.js
 import { SECOND } from '../../src/core/time.js';
 import { ATTEMPT_MICROS_DEFAULT } from '../../src/kelpie/calls/client.js';
 import type { ProbeEvent } from '../../src/kelpie/events/probe-events.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { recoveryMicros } from '../../invariants/bookkeeping/recovery-time.js';
 import { auditDatabase } from '../shared/audit/audit.js';
 import { CLUSTER } from '../shared/builders/cluster-scenario.js';
@@ -41,7 +40,7 @@ const AUDIT_MICROS: Micros = 300 * SECOND;
 const OFFERS: Scenario['offers'] = [...CLUSTER.offers, 'sandbox'];
 
 /** @param what makes the names of its operations unique. */
-function userOf(platform: Platform, stage: Stage<KelpieParts>, what: string): User {
+function userOf(platform: Platform, stage: Stage, what: string): User {
   const cluster = clusterOf(stage);
   const attemptMicros = planOf(stage.workload).isShipped ? ATTEMPT_MICROS_DEFAULT : ATTEMPT_MICROS;
   const series = `${what}${stage.round().number}-`;
@@ -49,14 +48,14 @@ function userOf(platform: Platform, stage: Stage<KelpieParts>, what: string): Us
 }
 
 /** Operations were generated for the first nodes, whose places others may have now. */
-function forCurrentNodes(stage: Stage<KelpieParts>, operation: Operation): Operation {
+function forCurrentNodes(stage: Stage, operation: Operation): Operation {
   const first: readonly unknown[] = serverIds(stage.workload);
   const { nodes } = clusterOf(stage).roster;
   const fields = Object.entries(operation).filter(([, value]) => first.includes(value));
   return { ...operation, ...Object.fromEntries(fields.map(([name, value]) => [name, nodeAt(nodes, first.indexOf(value))])) };
 }
 
-async function work(platform: Platform, stage: Stage<KelpieParts>, operations: readonly Operation[]): Promise<void> {
+async function work(platform: Platform, stage: Stage, operations: readonly Operation[]): Promise<void> {
   const own = workIn(operations.map((operation) => forCurrentNodes(stage, operation)));
   if (own.length === 0) return;
   const user = userOf(platform, stage, 'round');
@@ -67,7 +66,7 @@ async function work(platform: Platform, stage: Stage<KelpieParts>, operations: r
 }
 
 /** Leaves nothing in the memory of any node. */
-async function restartAll({ clock, random }: Platform, stage: Stage<KelpieParts>): Promise<void> {
+async function restartAll({ clock, random }: Platform, stage: Stage): Promise<void> {
   const cluster = clusterOf(stage);
   const { nodes } = cluster.roster;
   const choices = random.fork('restart');
@@ -76,7 +75,7 @@ async function restartAll({ clock, random }: Platform, stage: Stage<KelpieParts>
   await cluster.bringUp(clock, nodes, CONVERGENCE_MICROS);
 }
 
-async function verify(platform: Platform, stage: Stage<KelpieParts>): Promise<void> {
+async function verify(platform: Platform, stage: Stage): Promise<void> {
   const { clock, random } = platform;
   const user = userOf(platform, stage, 'verify');
   const all = workIn(stage.workload.operations);
@@ -98,7 +97,7 @@ async function verify(platform: Platform, stage: Stage<KelpieParts>): Promise<vo
 
 const hasFaults = (workload: Workload): boolean => troublesOf(workload).some((one) => (one.faultFactor ?? one.mainFaults) !== undefined);
 
-export const composed: Scenario<KelpieParts> = {
+export const composed: Scenario = {
   ...CLUSTER,
   id: 'composed',
   summary: 'The seed picks workloads, troubles and settings, and one cluster goes through rounds of trouble and recovery',

@@ -5,7 +5,6 @@ import { SECOND } from '../../src/core/time.js';
 import type { ActorType } from '../../src/kelpie/actor/actor.js';
 import { clusterServices } from '../../src/kelpie/cluster-services.js';
 import { StoreCheck } from '../../src/kelpie/membership/store-check.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { SandboxNode } from '../../src/kelpie/sandboxes/sandbox-node.js';
 import { KelpieError } from '../../src/kelpie/values/errors.js';
 import { applicationActors } from '../applications/application-client.js';
@@ -23,6 +22,8 @@ import { replaceOrdinaryInputs } from '../shared/programs/plain-inputs.js';
 import { planOf } from './plan.js';
 import { settingsOf } from './settings.js';
 import { agentServices } from './workloads/agents.js';
+import type { Runtime } from '../../src/kelpie/runtime.js';
+import { sweepEarlierIncarnations } from '../../src/kelpie/ownership/earlier-incarnations.js';
 
 /** The default of `kelpie-node`. */
 const STOP_MICROS_MAX: Micros = 60_000_000;
@@ -36,13 +37,12 @@ const NEXT_VERSION: Partial<ActorType> = {
   idleMicros: 3 * SECOND,
 };
 
-const withLateSweep = (parts: KelpieParts, cluster: Cluster): KelpieParts => ({
-  ...parts,
-  sweep: (runtime) =>
+const lateSweep =
+  (cluster: Cluster) =>
+  (runtime: Runtime): Promise<void> =>
     cluster.sweepDelays > 0 && runtime.incarnation > 1
-      ? runtime.platform.clock.sleep(SWEEP_DELAY_MICROS).then(() => parts.sweep(runtime))
-      : parts.sweep(runtime),
-});
+      ? runtime.platform.clock.sleep(SWEEP_DELAY_MICROS).then(() => sweepEarlierIncarnations(runtime))
+      : sweepEarlierIncarnations(runtime);
 
 function tapped(transport: Transport, { messageWatchers }: Cluster): Transport {
   return overriding(transport, {
@@ -53,7 +53,7 @@ function tapped(transport: Transport, { messageWatchers }: Cluster): Transport {
   });
 }
 
-export async function serveComposed(given: Platform, stage: Stage<KelpieParts>): Promise<void> {
+export async function serveComposed(given: Platform, stage: Stage): Promise<void> {
   const { isShipped, membership } = planOf(stage.workload);
   const cluster = clusterOf(stage);
   const platform: Platform = {
@@ -70,8 +70,8 @@ export async function serveComposed(given: Platform, stage: Stage<KelpieParts>):
   const ofCluster = clusterServices(membership === 'first-seeds' ? serverIds(stage.workload) : peers).filter(
     ({ name }) => membership !== 'none' || name !== 'membership',
   );
-  const ownStage = { ...stage, parts: withLateSweep(stage.parts, cluster) };
-  const served = serveWatched(platform, ownStage, {
+  const served = serveWatched(platform, stage, {
+    hooks: { sweep: lateSweep(cluster) },
     config: settingsOf(given.node, planOf(stage.workload), stage.knobs),
     inputScope: replaceOrdinaryInputs(),
     stopMicrosMax: STOP_MICROS_MAX,

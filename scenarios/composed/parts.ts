@@ -4,7 +4,6 @@ import type { Micros, NodeId, Platform, Random } from '../../src/core/ports.js';
 import type { Operation } from '../../src/core/run.js';
 import type { GoalPredicate, Scenario, Stage } from '../../src/core/scenario.js';
 import type { Capability } from '../../src/core/seams.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import type { ClientContext } from '../shared/builders/kelpie-system.js';
 import type { Cluster, Roster } from './cluster.js';
 import type { Crowd } from './crowd.js';
@@ -17,7 +16,7 @@ export interface Sizes extends Crowd {
 }
 
 export interface User extends ClientContext {
-  readonly stage: Stage<KelpieParts>;
+  readonly stage: Stage;
 }
 
 /** What clients do. Its operations have kinds that no other part has, and a case runs the workloads whose operations it has. */

@@ -2,7 +2,6 @@
 import type { Micros, Random } from '../../src/core/ports.js';
 import type { Operation } from '../../src/core/run.js';
 import type { Scenario } from '../../src/core/scenario.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { composed } from './composed.js';
 import type { TroublePart, WorkloadPart } from './parts.js';
 import { drawWork, type Plan, troubleOf } from './plan.js';
@@ -32,7 +31,7 @@ export const act = <Act extends object>({ name }: TroublePart<Act>, atMicros: Mi
   ...fields,
 });
 
-export function preset(design: Preset): Scenario<KelpieParts> {
+export function preset(design: Preset): Scenario {
   const { nodes: sizes, memberships = [undefined], workloads, drawSteps, ...options } = design;
   const { offers, faultFactor = 1 } = options;
   const knobs = { ...SHORT_KNOBS, ...options.knobs };

@@ -221,7 +221,7 @@ export const actorStatePlayer: Player = {
     'DeactivateDone',
     'Crash',
   ],
-  serve: (platform: Platform, parts) => new KelpieNode(platform, { config: CONFIG, parts, actors: directedActors }).run(),
+  serve: (platform: Platform) => new KelpieNode(platform, { config: CONFIG, actors: directedActors }).run(),
   begin() {
     const [caller, other] = [new Caller(NODE), new Caller(OTHER)];
     return {

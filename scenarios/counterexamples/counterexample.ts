@@ -2,7 +2,6 @@
  * Contract of this folder: the model checker's counterexample for a bug is played with the runtime, step by step. Each module that this
  * works for has a `Player`, which knows how to make each of its actions happen.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import type { Platform } from '../../src/core/ports.js';
 import type { Director } from './director.js';
 import type { CounterexampleStep } from '../../src/core/counterexample.js';
@@ -15,7 +14,7 @@ export interface Player {
   /** Actions that it can make happen. */
   readonly actions: readonly string[];
   /** The program of one server, with these parts of the runtime. */
-  serve(platform: Platform, parts: KelpieParts): Promise<void>;
+  serve(platform: Platform): Promise<void>;
   /** Begins a run: the programs of its clients beside the director, and what plays the steps. */
   begin(): { readonly clients: readonly ((platform: Platform) => Promise<void>)[]; play(director: Director): Playback };
 }

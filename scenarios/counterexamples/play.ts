@@ -1,6 +1,5 @@
 /** Plays one counterexample with one version of the runtime, and checks the invariants on all its events. */
 import type { Invariant } from '../../src/core/invariant.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import type { Micros } from '../../src/core/ports.js';
 import type { Violation } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
@@ -26,18 +25,13 @@ function eventText({ node, body }: TraceEvent): string {
 }
 
 /** Rejects when the run does not finish. */
-export async function play(
-  player: Player,
-  steps: readonly CounterexampleStep[],
-  parts: KelpieParts,
-  invariants: readonly Invariant[],
-): Promise<Played> {
+export async function play(player: Player, steps: readonly CounterexampleStep[], invariants: readonly Invariant[]): Promise<Played> {
   const taken: Omit<PlayedStep, 'emitted'>[] = [];
   let departure: Played['departure'];
   const { clients, play: begin } = player.begin();
   const { trace } = await stage({
     nodes: player.nodes,
-    serve: (platform) => player.serve(platform, parts),
+    serve: (platform) => player.serve(platform),
     clients,
     script: async (director) => {
       const played = begin(director);

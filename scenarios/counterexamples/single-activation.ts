@@ -222,7 +222,7 @@ export const singleActivationPlayer: Player = {
     'Crash',
     'LeaseExpires',
   ],
-  serve: (platform: Platform, parts) => new KelpieNode(platform, { config: CONFIG, parts, actors: directedActors }).run(),
+  serve: (platform: Platform) => new KelpieNode(platform, { config: CONFIG, actors: directedActors }).run(),
   begin() {
     const callers = new Map(NODES.map((node) => [node, new Caller(node)]));
     return {

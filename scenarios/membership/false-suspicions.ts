@@ -1,12 +1,11 @@
 /** Only heartbeats are lost, so the cluster fails members that go on serving their actors. Those may be freed only when their leases have ended. */
 import { type Scenario, serverIds } from '../../src/core/scenario.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { SECOND } from '../../src/core/time.js';
 import { Membership } from '../../src/kelpie/membership/membership.js';
 import { goalsOf, memberGoals } from '../shared/builders/coverage-goals.js';
 import { takeoverScenario } from '../shared/builders/takeover-scenario.js';
 
-export const falseSuspicions: Scenario<KelpieParts> = takeoverScenario({
+export const falseSuspicions: Scenario = takeoverScenario({
   id: 'false-suspicions',
   summary: 'Busy members are failed because their heartbeats are lost, long before their leases end',
   sometimes: goalsOf(memberGoals, 'node deposed while it ran'),

@@ -5,7 +5,6 @@
 import type { Micros, Random } from '../../src/core/ports.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { act, preset, type Step } from '../composed/preset.js';
 import { closedClients } from '../composed/troubles/closed-clients.js';
 import { interruptedChanges } from '../composed/troubles/interrupted-changes.js';
@@ -30,7 +29,7 @@ function drawLoss(random: Random, nodes: number, atMicros: Micros): Step {
   return act(outages, atMicros, { place, count, early, ...downFor(random.pick([SECOND / 10, 5 * SECOND])) });
 }
 
-export const generatedOperators: Scenario<KelpieParts> = preset({
+export const generatedOperators: Scenario = preset({
   id: 'generated-operators',
   summary: 'An operator kills any number of nodes, some right after their admission, and leaves the cluster alone with that',
   sometimes: {},

@@ -3,7 +3,6 @@
  * The hard case is a member that only seemed dead, because it was paused or its heartbeats were lost. It returns and believes that it still
  * holds its actors, and its late heartbeats must not revive it.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { Membership } from '../../src/kelpie/membership/membership.js';
 import { leaseGoals, memberGoals } from '../shared/builders/coverage-goals.js';
 import { drawSteadyUse, notebookScenario } from '../shared/builders/notebook-scenario.js';
@@ -13,7 +12,7 @@ import { SECOND } from '../../src/core/time.js';
 
 const BOOKS = numbered('notebook:b', 4);
 
-export const heartbeatFailover: Scenario<KelpieParts> = notebookScenario({
+export const heartbeatFailover: Scenario = notebookScenario({
   id: 'heartbeat-failover',
   summary: 'Nodes that miss heartbeats lose their actors to others, even if they only seemed dead',
   sometimes: {

@@ -3,13 +3,12 @@
  * killed, so elsewhere a cluster may just wait for them. Here the others must serve, and again after they have all restarted.
  */
 import type { Scenario } from '../../src/core/scenario.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { act, preset } from '../composed/preset.js';
 import { lostNodes } from '../composed/troubles/operators.js';
 import { notebooks } from '../composed/workloads/notebooks.js';
 import { KELPIE_CHAOS_MICROS, KELPIE_KNOBS } from '../shared/builders/kelpie-scenario.js';
 
-export const lostMinority: Scenario<KelpieParts> = preset({
+export const lostMinority: Scenario = preset({
   id: 'lost-minority',
   summary: 'A minority of the nodes dies and never returns, and the others serve before and after a restart',
   sometimes: {},

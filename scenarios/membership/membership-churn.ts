@@ -2,7 +2,6 @@
  * Nodes join, leave and return without a break, gracefully or by dying, some of them while they are still joining or leaving. At every
  * moment the members must agree on who is a member, a primary must have a majority, and actors must leave the nodes that go.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { Membership } from '../../src/kelpie/membership/membership.js';
 import { memberGoals } from '../shared/builders/coverage-goals.js';
 import { drawNoteOrRead, type NotebookOperation } from '../shared/workloads/notebook-client.js';
@@ -13,7 +12,7 @@ import { SECOND } from '../../src/core/time.js';
 
 const BOOKS = numbered('notebook:b', 4);
 
-export const membershipChurn: Scenario<KelpieParts> = notebookScenario({
+export const membershipChurn: Scenario = notebookScenario({
   id: 'membership-churn',
   summary: 'Nodes join, leave and return without a break',
   sometimes: {

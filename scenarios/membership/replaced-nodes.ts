@@ -4,14 +4,13 @@
  */
 import type { Scenario } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { act, preset } from '../composed/preset.js';
 import { replacements } from '../composed/troubles/operators.js';
 import { notebooks } from '../composed/workloads/notebooks.js';
 import { goalsOf, memberGoals, seen } from '../shared/builders/coverage-goals.js';
 import { KELPIE_KNOBS } from '../shared/builders/kelpie-scenario.js';
 
-export const replacedNodes: Scenario<KelpieParts> = preset({
+export const replacedNodes: Scenario = preset({
   id: 'replaced-nodes',
   summary: 'Nodes are permanently replaced by nodes with new names, one by one or all at once',
   sometimes: {

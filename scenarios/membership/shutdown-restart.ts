@@ -3,7 +3,6 @@
  * activations that begin or end. Every call must be executed or refused. An actor that is not released in time must become free when its
  * lease expires.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { activationGoals, registryGoals, stopGoals } from '../shared/builders/coverage-goals.js';
 import type { NotebookOperation } from '../shared/workloads/notebook-client.js';
 import { notebookScenario } from '../shared/builders/notebook-scenario.js';
@@ -39,4 +38,4 @@ const scenario = notebookScenario({
   },
 });
 
-export const shutdownRestart: Scenario<KelpieParts> = { ...scenario, mainFaults: { 'crash/graceful-stop': 2 } };
+export const shutdownRestart: Scenario = { ...scenario, mainFaults: { 'crash/graceful-stop': 2 } };

@@ -2,7 +2,6 @@
  * The cluster splits into parts that cannot reach each other, each with clients that continue to work. The database is reachable from one
  * part or from all. Each part may take the others for dead. Only one part may have a primary, and only one may serve an actor.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { Membership } from '../../src/kelpie/membership/membership.js';
 import { deliveryGoals, leaseGoals, memberGoals } from '../shared/builders/coverage-goals.js';
 import { drawSteadyUse, notebookScenario } from '../shared/builders/notebook-scenario.js';
@@ -39,4 +38,4 @@ const splitting = notebookScenario({
   draw: (random, chaosMicros) => drawSteadyUse(random, chaosMicros, { clients: 4, books: BOOKS, readsBelow: 3 }),
 });
 
-export const splitBrain: Scenario<KelpieParts> = { ...splitting, mainFaults: { 'cluster/quorum-loss': 1, 'network/misdeliver': 1 } };
+export const splitBrain: Scenario = { ...splitting, mainFaults: { 'cluster/quorum-loss': 1, 'network/misdeliver': 1 } };

@@ -3,7 +3,6 @@
  * take some of them over.
  */
 import { Membership } from '../../src/kelpie/membership/membership.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { crowdGoals, memberGoals } from '../shared/builders/coverage-goals.js';
 import { numbered } from '../shared/workloads/draw-operations.js';
 import type { NotebookOperation } from '../shared/workloads/notebook-client.js';
@@ -52,4 +51,4 @@ const crowded = notebookScenario({
   program: (_, { workload }) => ({ services: [new Membership({ seeds: serverIds(workload) })] }),
 });
 
-export const crowdedNode: Scenario<KelpieParts> = { ...crowded, mainFaults: { 'cluster/lease-expiry-in-pause': 1 } };
+export const crowdedNode: Scenario = { ...crowded, mainFaults: { 'cluster/lease-expiry-in-pause': 1 } };

@@ -2,7 +2,6 @@
  * An actor under constant load passes from node to node: its node dies, stops gracefully, or cannot renew the lease in time. Two nodes must
  * never serve the actor at once, and it must soon be available again.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { leaseGoals, registryGoals } from '../shared/builders/coverage-goals.js';
 import { drawNoteOrRead, type NotebookOperation } from '../shared/workloads/notebook-client.js';
 import { notebookScenario } from '../shared/builders/notebook-scenario.js';
@@ -12,7 +11,7 @@ import { SECOND } from '../../src/core/time.js';
 
 const BOOKS = ['notebook:b1', 'notebook:b2'];
 
-export const leaseHandover: Scenario<KelpieParts> = notebookScenario({
+export const leaseHandover: Scenario = notebookScenario({
   id: 'lease-handover',
   summary: 'Actors under constant load change nodes, as nodes die, stop or lose their leases',
   sometimes: {

@@ -3,7 +3,6 @@
  * node that is down. Either end may die at every step of a migration. An actor must never be active on two nodes or stay unavailable, and
  * must keep every acknowledged note.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { Migrations } from '../../src/kelpie/migration/migrations.js';
 import { migrationGoals } from '../shared/builders/coverage-goals.js';
 import { drawNoteOrRead, type NotebookOperation } from '../shared/workloads/notebook-client.js';
@@ -13,7 +12,7 @@ import { drawBurstMoments, drawOperations, pickHot, numbered } from '../shared/w
 
 const BOOKS = ['notebook:b1', 'diary:d1'];
 
-export const migration: Scenario<KelpieParts> = notebookScenario({
+export const migration: Scenario = notebookScenario({
   id: 'migration',
   summary: 'Actors migrate between nodes while they are called and nodes die',
   sometimes: migrationGoals,

@@ -4,14 +4,13 @@
  * and the node must count the actor.
  */
 import { PLACEMENT_STRATEGIES } from '../../src/kelpie/settings/config.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { registryGoals, seen } from '../shared/builders/coverage-goals.js';
 import type { NotebookOperation } from '../shared/workloads/notebook-client.js';
 import { notebookScenario } from '../shared/builders/notebook-scenario.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { drawBurstMoments, drawOperations, numbered } from '../shared/workloads/draw-operations.js';
 
-export const placement: Scenario<KelpieParts> = notebookScenario({
+export const placement: Scenario = notebookScenario({
   id: 'placement',
   summary: 'Actors are placed by one of four strategies, on the basis of outdated lists of nodes',
   sometimes: {

@@ -2,14 +2,13 @@
  * There are more actors than places for them. Claims compete for the last place of a node, calls are redirected to nodes with room, and
  * some wait until an idle actor is deactivated. The counts in the registry must match the placements, whichever node dies in between.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { loadGoals, registryGoals } from '../shared/builders/coverage-goals.js';
 import { drawNoteOrRead, type NotebookOperation } from '../shared/workloads/notebook-client.js';
 import { notebookScenario } from '../shared/builders/notebook-scenario.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { drawBurstMoments, drawOperations, numbered } from '../shared/workloads/draw-operations.js';
 
-export const registryCapacity: Scenario<KelpieParts> = notebookScenario({
+export const registryCapacity: Scenario = notebookScenario({
   id: 'registry-capacity',
   summary: 'There are more actors than places on the nodes, and claims compete for the last ones',
   sometimes: {

@@ -2,7 +2,6 @@
  * All clients call one inactive actor at the same moment, each through another node. The actor is soon idle and released, and the next race
  * begins, sometimes while the last holder is still releasing it. Exactly one node may win each race.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { callGoals, registryGoals } from '../shared/builders/coverage-goals.js';
 import { drawNoteOrRead, type NotebookOperation } from '../shared/workloads/notebook-client.js';
 import { notebookScenario } from '../shared/builders/notebook-scenario.js';
@@ -12,7 +11,7 @@ import { SECOND } from '../../src/core/time.js';
 
 const BOOKS = numbered('notebook:b', 3);
 
-export const singleActivationRace: Scenario<KelpieParts> = notebookScenario({
+export const singleActivationRace: Scenario = notebookScenario({
   id: 'single-activation-race',
   summary: 'All clients call one inactive actor at the same moment, each through another node',
   sometimes: {

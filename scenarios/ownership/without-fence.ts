@@ -3,7 +3,6 @@
  * can stop a commit that is already under way when the owner changes, so the run ends there.
  */
 import { bodyOf } from '../../src/kelpie/events/kelpie-events.js';
-import { correctParts, type KelpieParts } from '../../src/kelpie/parts.js';
 import { leaseGoals } from '../shared/builders/coverage-goals.js';
 import type { GoalPredicate, Scenario } from '../../src/core/scenario.js';
 import { zombieScenario } from '../shared/builders/zombie-scenario.js';
@@ -33,12 +32,14 @@ function ownerChangesUnderCommit(): GoalPredicate {
   };
 }
 
-export const withoutFence: Scenario<KelpieParts> = {
-  ...zombieScenario({
-    id: 'without-fence',
-    summary: 'Commits have no fence, so leases alone must keep a deposed node from writing',
-    sometimes: { 'lease expired while its holder was paused': leaseGoals['lease expired while its holder was paused'] },
-  }),
-  parts: { ...correctParts, fence: () => Promise.resolve(undefined) },
+export const withoutFence: Scenario = {
+  ...zombieScenario(
+    {
+      id: 'without-fence',
+      summary: 'Commits have no fence, so leases alone must keep a deposed node from writing',
+      sometimes: { 'lease expired while its holder was paused': leaseGoals['lease expired while its holder was paused'] },
+    },
+    { fence: () => Promise.resolve(undefined) },
+  ),
   endsAt: ownerChangesUnderCommit,
 };

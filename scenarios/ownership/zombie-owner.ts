@@ -2,12 +2,11 @@
  * A node has lost an actor and does not know it. Its process is paused, or cannot reach the database, until the lease has expired and
  * another node has the actor. Then it continues in the middle of an invocation. Nothing that the old node writes may take effect.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { leaseGoals } from '../shared/builders/coverage-goals.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { zombieScenario } from '../shared/builders/zombie-scenario.js';
 
-export const zombieOwner: Scenario<KelpieParts> = zombieScenario({
+export const zombieOwner: Scenario = zombieScenario({
   id: 'zombie-owner',
   summary: 'A node loses its lease while it is paused and continues in the middle of an invocation',
   sometimes: {

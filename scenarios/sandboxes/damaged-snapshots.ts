@@ -1,6 +1,5 @@
 /** The files of sandboxes are damaged on their way to the database. No damaged snapshot may be stored, since it would replace the only good one. */
 import type { Scenario } from '../../src/core/scenario.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { goalsOf, commitGoals } from '../shared/builders/coverage-goals.js';
 import { sandboxScenario } from '../shared/builders/sandbox-scenario.js';
 import { drawOperations, evenMoments, numbered } from '../shared/workloads/draw-operations.js';
@@ -8,7 +7,7 @@ import type { SandboxOperation } from '../shared/workloads/sandbox-client.js';
 
 const BOXES = numbered('s', 2);
 
-export const damagedSnapshots: Scenario<KelpieParts> = {
+export const damagedSnapshots: Scenario = {
   ...sandboxScenario({
     id: 'damaged-snapshots',
     summary: 'The snapshots of most commands are damaged before they are stored',

@@ -2,7 +2,6 @@
  * More actors with sandboxes than their nodes have room for. Each command must find the files of its own actor, whichever sandbox was ended for another
  * one, failed, or was confused with a third. Nothing may be left on a host that no actor uses.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { sandboxGoals, slowSnapshotGoals } from '../shared/builders/coverage-goals.js';
 import { drawBurstMoments, drawOperations, numbered, pickHot } from '../shared/workloads/draw-operations.js';
 import { KELPIE_OFFERS } from '../shared/builders/kelpie-scenario.js';
@@ -33,7 +32,7 @@ const pooled = sandboxScenario({
   },
 });
 
-export const sandboxPools: Scenario<KelpieParts> = {
+export const sandboxPools: Scenario = {
   ...pooled,
   aimsAt: ['sandbox'],
   mainFaults: { 'sandbox/leak-on-terminate': 1, 'sandbox/crash': 2, 'sandbox/wrong-affinity': 1, 'disk/stall': 2 },

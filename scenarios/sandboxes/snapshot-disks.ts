@@ -2,7 +2,6 @@
  * Actors take turns in the only sandbox of their node, so nearly every command starts from a snapshot. The disks that hold suspended sandboxes fail
  * and lie. No command may run on damaged files, on older ones, or on those of another actor.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { seen, slowSnapshotGoals } from '../shared/builders/coverage-goals.js';
 import { drawOperations, evenMoments, numbered } from '../shared/workloads/draw-operations.js';
 import type { SandboxOperation } from '../shared/workloads/sandbox-client.js';
@@ -44,7 +43,7 @@ const scenario = sandboxScenario({
   },
 });
 
-export const snapshotDisks: Scenario<KelpieParts> = {
+export const snapshotDisks: Scenario = {
   ...scenario,
   aimsAt: ['sandbox'],
   mainFaults: { 'disk/bit-rot': 4 },

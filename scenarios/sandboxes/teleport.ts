@@ -2,7 +2,6 @@
  * Operators teleport actors with their sandboxes between nodes while these run commands, the network is cut, and nodes have other machines or images.
  * A sandbox must have ended before the next node starts one, a refused teleport must leave the actor where it is, and no file may be lost.
  */
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { goalsOf, migrationGoals, sandboxGoals, seen } from '../shared/builders/coverage-goals.js';
 import { drawBurstMoments, drawOperations, numbered, pickHot } from '../shared/workloads/draw-operations.js';
 import type { SandboxOperation } from '../shared/workloads/sandbox-client.js';
@@ -40,7 +39,7 @@ const teleporting = sandboxScenario({
   },
 });
 
-export const teleport: Scenario<KelpieParts> = {
+export const teleport: Scenario = {
   ...teleporting,
   aimsAt: ['sandbox'],
   mainFaults: { 'sandbox/teleport-arch-mismatch': 1, 'sandbox/pause-fail': 1 },

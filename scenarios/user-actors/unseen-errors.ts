@@ -12,7 +12,6 @@ import type { Caveat } from '../../src/core/run.js';
 import { UnknownFieldError } from '../../src/kelpie/actor/state-schema.js';
 import { isRetriable, type KelpieErrorData } from '../../src/kelpie/values/errors.js';
 import type { ActorRef } from '../../src/kelpie/values/ids.js';
-import type { CallForReminder } from '../../src/kelpie/reminders/reminders.js';
 
 export type ReportUnseen = (actor: ActorRef, code: keyof typeof EFFECTS, error: KelpieErrorData) => void;
 
@@ -71,14 +70,4 @@ export const failingOnMistakes =
     if (!Object.hasOwn(EFFECTS, hook) || !isMistake(error, environment)) return;
     const seen = `${hook} of ${namespace} threw ${String(error)}`;
     fail('hooks-have-no-mistakes', 'a hook has no programming error, and its assertions hold', seen, error as Error);
-  };
-
-/** The response to a delivery also has the errors from outside of `onReminder`, such as a state that cannot be stored. */
-export const watchedDelivery =
-  (deliver: CallForReminder, report: ReportUnseen): CallForReminder =>
-  (access, call) => {
-    const delivery = deliver(access, call);
-    // Beside the caller and not before it, so that the order of events stays the same.
-    void delivery.then((answer) => answer.ok || report(call.actor, 'onReminder', answer.error));
-    return delivery;
   };

@@ -1,6 +1,5 @@
 /** Servers restart from checkpoints many times. In most seeds their disks lie, and a log in the database makes up for that. */
 import { type Scenario, serverIds } from '../../src/core/scenario.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { checkpointScenario } from '../shared/builders/checkpoint-scenario.js';
 import { checkpointGoals } from '../shared/builders/coverage-goals.js';
 import { SECOND } from '../../src/core/time.js';
@@ -15,7 +14,7 @@ const scenario = checkpointScenario({
   lyingDisks: true,
 });
 
-export const checkpointRestore: Scenario<KelpieParts> = {
+export const checkpointRestore: Scenario = {
   ...scenario,
   // The servers are down for much of the chaos phase, and would have no checkpoint for its faults to damage.
   async setUp(platform, stage) {

@@ -1,10 +1,9 @@
 /** Servers on honest disks die between the steps that publish a checkpoint. The checkpoint must be whole or absent. */
 import type { Scenario } from '../../src/core/scenario.js';
-import type { KelpieParts } from '../../src/kelpie/parts.js';
 import { checkpointScenario } from '../shared/builders/checkpoint-scenario.js';
 import { checkpointGoals, goalsOf } from '../shared/builders/coverage-goals.js';
 
-export const tornCheckpoints: Scenario<KelpieParts> = {
+export const tornCheckpoints: Scenario = {
   ...checkpointScenario({
     id: 'torn-checkpoints',
     summary: 'Servers die in the middle of saving a checkpoint, on honest disks',

@@ -3,7 +3,6 @@ import type { ActionCall, TlaState } from './tla.js';
 import type { Violation } from './run.js';
 import type { TraceEvent } from './trace.js';
 import type { Invariant } from './invariant.js';
-import type { KnownBug } from './known-bug.js';
 
 /** A step of the counterexample after its initial state. */
 export interface CounterexampleStep {
@@ -38,6 +37,6 @@ export interface CounterexamplePlayer {
   readonly module: string;
   /** Actions that it can make happen. */
   readonly actions: readonly string[];
-  /** Plays the steps with the program that has the bug, or with the correct one. Rejects when the run does not finish. */
-  play(steps: readonly CounterexampleStep[], bug: KnownBug | undefined, invariants: readonly Invariant[]): Promise<Played>;
+  /** Rejects when the run does not finish. */
+  play(steps: readonly CounterexampleStep[], invariants: readonly Invariant[]): Promise<Played>;
 }

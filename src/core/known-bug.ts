@@ -16,3 +16,22 @@ export interface KnownBug {
   /** All parts of the program, some of them wrong. */
   parts(correct: unknown): unknown;
 }
+
+/** From the root of the package. */
+export const EDITED_DIRECTORY = 'src/kelpie';
+
+/** A change of the source of the built-in project's runtime. */
+export interface Edit {
+  /** Below `EDITED_DIRECTORY`. */
+  readonly file: string;
+  /** It occurs exactly once in the unedited file. If it is empty, the replacement is added at the end. */
+  readonly original: string;
+  readonly replacement: string;
+}
+
+/** A known bug of the built-in project. Its runs load a bundle of the edited source, so the runtime needs no replaceable parts. */
+export interface EditedBug extends Omit<KnownBug, 'parts'> {
+  readonly edits: readonly Edit[];
+}
+
+export type Bug = KnownBug | EditedBug;

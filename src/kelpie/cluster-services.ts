@@ -3,11 +3,11 @@ import type { NodeId } from '../core/ports.js';
 import { Membership, type MembershipOptions } from './membership/membership.js';
 import { Migrations } from './migration/migrations.js';
 import type { NodeService } from './node-service.js';
-import type { KelpieParts } from './parts.js';
 import { Reminders } from './reminders/reminders.js';
 
 /** @param seeds nodes that may let this one into the cluster. */
-export const clusterServices = (
-  seeds: readonly NodeId[],
-  onStanding?: MembershipOptions['onStanding'],
-): readonly NodeService<KelpieParts>[] => [new Membership({ seeds, onStanding }), new Migrations(), new Reminders()];
+export const clusterServices = (seeds: readonly NodeId[], onStanding?: MembershipOptions['onStanding']): readonly NodeService[] => [
+  new Membership({ seeds, onStanding }),
+  new Migrations(),
+  new Reminders(),
+];

@@ -4,7 +4,8 @@ import type { Clock } from '../core/ports.js';
 import { SECOND } from '../core/time.js';
 import { eventsOf, lab, labActor } from './fixtures/lab.js';
 import { Membership } from './membership/membership.js';
-import { correctParts } from './parts.js';
+import * as store from './storage/store.js';
+import { replace } from './fixtures/replace.js';
 
 test('a node whose onDeactivate takes many heartbeats is not declared failed, and commits its changes', async () => {
   let clock: Clock;
@@ -26,9 +27,16 @@ test('a node whose onDeactivate takes many heartbeats is not declared failed, an
 });
 
 test('a node releases all its actors, even if that takes longer than one transaction may', async () => {
+  replace(
+    store,
+    'inTransaction',
+    (inTransaction) => (runtime, what, body) =>
+      what.startsWith('release of')
+        ? runtime.platform.clock.sleep(2 * SECOND).then(() => inTransaction(runtime, what, body))
+        : inTransaction(runtime, what, body),
+  );
   const { eventLog } = await lab({
     nodes: 1,
-    parts: { release: (runtime, releases) => runtime.platform.clock.sleep(2 * SECOND).then(() => correctParts.release(runtime, releases)) },
     async script({ call, sleep, world }) {
       await Promise.all(Array.from({ length: 800 }, (_, i) => call(`a${i}`, 'get')));
       world.stop('n1');

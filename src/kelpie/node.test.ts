@@ -6,6 +6,8 @@ import { KelpieError } from './values/errors.js';
 import { lab, type LabContext, labActor, eventsOf } from './fixtures/lab.js';
 import { utf8 } from './values/json.js';
 import { ActorKeys } from './storage/keys.js';
+import * as commits from './storage/commit.js';
+import { replace } from './fixtures/replace.js';
 
 const ok = (result: unknown): unknown => ({ kind: 'ok', result });
 const codeOf = (result: CallResult): string => (result.kind === 'ok' ? 'ok' : `${result.kind} ${result.error.code}`);
@@ -326,6 +328,14 @@ describe('calls between actors', () => {
 
   test('take effect once although the caller runs again', async () => {
     let runs = 0;
+    replace(
+      commits,
+      'commitWrites',
+      (commitWrites) => async (runtime, transaction, plan) =>
+        plan.held.actor.id === 'a' && runs < 3
+          ? { kind: 'conflict', error: new DatabaseError(1020, 'planted') }
+          : commitWrites(runtime, transaction, plan),
+    );
     const { result, eventLog } = await lab({
       operations: {
         twice: async (ctx) => {
@@ -333,12 +343,6 @@ describe('calls between actors', () => {
           ctx.state.n = (await ctx.call(labActor('b'), 'add', null)) as number;
           return ctx.state.n;
         },
-      },
-      parts: {
-        commit: async (runtime, transaction, plan) =>
-          plan.held.actor.id === 'a' && runs < 3
-            ? { kind: 'conflict', error: new DatabaseError(1020, 'planted') }
-            : commitWrites(runtime, transaction, plan),
       },
       script: async ({ call }) => [await call('a', 'twice'), await call('b', 'get'), await call('a', 'get')],
     });

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
 import { SECOND } from '../core/time.js';
 import { eventsOf, lab, labActor } from './fixtures/lab.js';
-import { releaseActors } from './ownership/releases.js';
 import { KelpieError } from './values/errors.js';
+import * as store from './storage/store.js';
+import { replace } from './fixtures/replace.js';
 
 const leaves = (eventLog) => eventsOf(eventLog, 'node.leave').map(({ body: { abandoned, unreleased } }) => ({ abandoned, unreleased }));
 const CLEAN = { abandoned: 0, unreleased: 0 };
@@ -136,13 +137,18 @@ test('a node releases its actors within a limit below drainMicros, although a ca
 
 test('a stop does not wait for the pause before a release is tried again', async () => {
   let tries = 0;
+  replace(
+    store,
+    'inTransaction',
+    (inTransaction) => (runtime, what, body) =>
+      what.startsWith('release of') && ++tries === 1
+        ? Promise.reject(new KelpieError('store-unavailable', 'down'))
+        : inTransaction(runtime, what, body),
+  );
   const { eventLog } = await lab({
     nodes: 1,
     idleMicros: 50_000,
     config: { storeMicros: SECOND / 2 },
-    parts: {
-      release: (...given) => (++tries === 1 ? Promise.reject(new KelpieError('store-unavailable', 'down')) : releaseActors(...given)),
-    },
     async script(stage) {
       await stage.call('a', 'add');
       await stage.until(() => tries === 1);

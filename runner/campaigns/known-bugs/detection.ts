@@ -3,7 +3,7 @@ import type { Verdict } from '../../../src/core/run.js';
 import { median } from '../median.js';
 import type { CheckRow } from '../../spec-checking/model-checkers/check-all.js';
 import type { BugStorm, Finding } from './known-bug.js';
-import type { KnownBug } from '../../../src/core/known-bug.js';
+import type { Bug } from '../../../src/core/known-bug.js';
 
 /** One row for each bug, as `bugs --json` prints it. */
 export interface Detection {
@@ -39,7 +39,7 @@ export interface Detection {
   readonly alsoWithout: number;
 }
 
-export function detectionOf(bug: KnownBug, storms: readonly BugStorm[], check: CheckRow | undefined): Detection {
+export function detectionOf(bug: Bug, storms: readonly BugStorm[], check: CheckRow | undefined): Detection {
   const findings = storms.map(({ found }) => found).filter((found) => found !== undefined);
   const seedsMedian = median(storms.map(({ found, seeds }) => (found === undefined ? Number.POSITIVE_INFINITY : seeds)));
   const runsMedian = median(storms.map(({ found, runs }) => (found === undefined ? Number.POSITIVE_INFINITY : runs)));

@@ -2,7 +2,7 @@
  * Runs storms against a known bug, each from another first seed, until a run fails by the check that the bug names. That run counts only when
  * the same seed passes without the bug.
  */
-import type { KnownBug } from '../../../src/core/known-bug.js';
+import type { Bug } from '../../../src/core/known-bug.js';
 import type { Seed } from '../../../src/core/run.js';
 import { urlOfOneCheck } from '../../cases/one-check.js';
 import { seedAfter } from '../../cases/seed.js';
@@ -53,7 +53,7 @@ async function checksOf(plan: Plan, position: number, { catalogue, catalogueUrl,
   return attempt.kind === 'answered' ? attempt.answer : [];
 }
 
-async function stormAgainst(bug: KnownBug, from: Seed, options: HuntOptions): Promise<BugStorm> {
+async function stormAgainst(bug: Bug, from: Seed, options: HuntOptions): Promise<BugStorm> {
   const { scenarios, seeds, mix, catalogueUrl } = options;
   const spread = options.spread === undefined ? undefined : scenarios.map((id) => options.spread?.get(id) ?? 1);
   const plan: Plan = { scenarios, profile: 'swarm', bug: bug.id, from, seeds, spread, mix, shard: { index: 1, of: 1 } };
@@ -87,7 +87,7 @@ async function stormAgainst(bug: KnownBug, from: Seed, options: HuntOptions): Pr
 }
 
 /** Runs the storms one after the other. Ends early when more than half of them have not found the bug. Rejects when it is interrupted. */
-export async function hunt(bug: KnownBug, options: HuntOptions): Promise<readonly BugStorm[]> {
+export async function hunt(bug: Bug, options: HuntOptions): Promise<readonly BugStorm[]> {
   const storms: BugStorm[] = [];
   for (const from of options.bases) {
     storms.push(await stormAgainst(bug, from, options));

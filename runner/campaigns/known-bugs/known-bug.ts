@@ -1,5 +1,5 @@
 /**
- * Contract of this folder: storms run against a `KnownBug` (scenarios/bugs/bug.ts), each from another first seed until a run finds it.
+ * Contract of this folder: storms run against a `Bug` (src/core/known-bug.ts), each from another first seed until a run finds it.
  * `hunt.ts` runs them, `detection.ts` says how many seeds it took.
  */
 import type { Seed, Verdict } from '../../../src/core/run.js';

@@ -109,7 +109,7 @@ test('a known bug without a defect is reported: it does not follow the counterex
   timeout: TIMEOUT_MS,
 }, async () => {
   const harmless = (config: string): typeof bugs => [
-    { id: 'harmless', summary: 'no bug', spec: { module: 'KelpieSingleActivation', config }, parts: (correct) => correct },
+    { id: 'harmless', summary: 'no bug', spec: { module: 'KelpieSingleActivation', config }, edits: [] },
   ];
   const departed = await replay('KelpieSingleActivation', 'RacyClaim', { bugs: harmless('RacyClaim') });
   expect(departed.faults).toEqual([

@@ -11,9 +11,10 @@ import { embeddedChecker } from '../model-checkers/embedded.js';
 import { cachedGraph } from '../model-checkers/graph-cache.js';
 import type { CheckOptions } from '../model-checkers/model-checker.js';
 import type { Spec, SpecConfig } from '../model-checkers/spec-catalogue.js';
-import type { KnownBug } from '../../../src/core/known-bug.js';
+import type { Bug } from '../../../src/core/known-bug.js';
 import type { CounterexampleStep, Played } from '../../../src/core/counterexample.js';
 import type { CounterexamplePlayer } from '../../../src/core/counterexample.js';
+import { playerWithBug } from '../../cases/with-bug.js';
 
 /**
  * How the violation of the model shows in the runtime. `invariant`: the run violates the same invariant. `conformance`: the run takes a
@@ -48,13 +49,9 @@ export interface ReplayOptions extends CheckOptions {
 }
 
 /** The known bug of the runtime with the same defect as a configuration. Configurations with equal constants have the same defect. */
-export function knownBugOf(
-  bugs: readonly KnownBug[],
-  { module, bugs: configs }: Spec,
-  { variant, parsed }: SpecConfig,
-): KnownBug | undefined {
+export function knownBugOf(bugs: readonly Bug[], { module, bugs: configs }: Spec, { variant, parsed }: SpecConfig): Bug | undefined {
   const sameDefect = configs.filter((config) => config.parsed.constants.join() === parsed.constants.join()).map((config) => config.variant);
-  const bugWith = (wanted: string): KnownBug | undefined => bugs.find(({ spec }) => spec?.module === module && spec.config === wanted);
+  const bugWith = (wanted: string): Bug | undefined => bugs.find(({ spec }) => spec?.module === module && spec.config === wanted);
   return [variant, ...sameDefect].map(bugWith).find((bug) => bug !== undefined);
 }
 
@@ -62,7 +59,7 @@ export function knownBugOf(
 export async function replaySpec(
   spec: Spec,
   config: SpecConfig,
-  bug: KnownBug,
+  bug: Bug,
   player: CounterexamplePlayer,
   { invariants, mappings, ...options }: ReplayOptions,
 ): Promise<SpecReplay> {
@@ -71,12 +68,12 @@ export async function replaySpec(
   if (unsupported !== undefined) throw new Error(`the player of ${spec.module} cannot make ${unsupported.action.label} happen`);
   const mapping = mappings.find(({ module }) => module === spec.module);
   const tracker = mapping === undefined ? undefined : new Tracker(await cachedGraph(spec.good.model, options), mapping);
-  const run = async (withBug: KnownBug | undefined): Promise<ReplayedRun> => {
-    const played = await player.play(steps, withBug, invariants);
+  const run = async (playing: CounterexamplePlayer): Promise<ReplayedRun> => {
+    const played = await playing.play(steps, invariants);
     return { ...played, divergences: tracker === undefined ? [] : divergencesOf(played, tracker) };
   };
-  const buggy = await run(bug);
-  const correct = await run(undefined);
+  const buggy = await run(await playerWithBug(player, bug));
+  const correct = await run(player);
   const invariant = config.parsed.expects ?? '';
   const shown = shownBy(buggy, spec.module, invariant);
   const faults: string[] = [];

@@ -4,9 +4,9 @@ import { catalogue } from '../../../scenarios/kelpie-catalogue.js';
 import { readSpecs } from '../model-checkers/spec-catalogue.js';
 import { knownBugOf } from './replay.js';
 import { searchRun } from './search.js';
-import type { KnownBug } from '../../../src/core/known-bug.js';
+import type { Bug } from '../../../src/core/known-bug.js';
 
-const bugOf = (id: string): KnownBug => {
+const bugOf = (id: string): Bug => {
   const bug = catalogue.bugs.find((one) => one.id === id);
   if (bug === undefined) throw new Error(`there is no bug ${id}`);
   return bug;
@@ -33,7 +33,7 @@ describe('a search', () => {
   });
 
   test('finds nothing without a defect', { tags: 'full' }, async () => {
-    const harmless: KnownBug = { id: 'harmless', summary: 'no bug', scenarios: ['registry-capacity'], parts: (correct) => correct };
+    const harmless: Bug = { id: 'harmless', summary: 'no bug', scenarios: ['registry-capacity'], edits: [] };
     expect(await searchRun(harmless, capacity, { catalogue, seeds: 1 })).toBeUndefined();
   });
 });

@@ -3,12 +3,12 @@
  * known bugs are put into the runtime, and seeds are tried in the scenarios that they name.
  */
 import type { Invariant } from '../../../src/core/invariant.js';
-import type { Scenario } from '../../../src/core/scenario.js';
 import type { Seed, Violation } from '../../../src/core/run.js';
 import { simulate } from '../../../src/sim/simulate.js';
 import { draw } from '../../cases/draw.js';
-import type { KnownBug } from '../../../src/core/known-bug.js';
+import type { Bug } from '../../../src/core/known-bug.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
+import { type Planted, withBug } from '../../cases/with-bug.js';
 
 export interface FoundRun {
   readonly scenario: string;
@@ -19,7 +19,7 @@ export interface FoundRun {
 }
 
 export interface SearchOptions {
-  readonly catalogue: Pick<Catalogue, 'scenarios' | 'faults' | 'invariants'>;
+  readonly catalogue: Pick<Catalogue, 'scenarios' | 'builtIn' | 'faults' | 'invariants'>;
   /** Seeds that are tried in each scenario. */
   readonly seeds: number;
   readonly signal?: AbortSignal;
@@ -30,7 +30,7 @@ export interface SearchOptions {
  * Undefined when all seeds pass.
  */
 export async function searchRun(
-  bug: KnownBug,
+  bug: Bug,
   { module, invariant }: { readonly module: string; readonly invariant: string },
   options: SearchOptions,
 ): Promise<FoundRun | undefined> {
@@ -43,21 +43,22 @@ export async function searchRun(
 }
 
 async function firstRun(
-  bug: KnownBug,
+  bug: Bug,
   invariants: readonly Invariant[] | undefined,
-  { catalogue: { scenarios: all, faults }, seeds, signal }: SearchOptions,
+  { catalogue, seeds, signal }: SearchOptions,
 ): Promise<Omit<FoundRun, 'isSame'> | undefined> {
+  const { scenarios: all, faults } = catalogue;
   const scenarios = bug.scenarios?.flatMap((id) => all.filter((scenario) => scenario.id === id)) ?? all;
-  const violationIn = async (scenario: Scenario, seed: Seed, parts: unknown): Promise<Violation | undefined> => {
+  const violationIn = async ({ scenario, parts }: Planted, seed: Seed): Promise<Violation | undefined> => {
     const checked = { ...scenario, invariants: invariants ?? scenario.invariants };
-    const { run } = await simulate(draw(seed, scenario, { faults }), { scenario: checked, faults, parts });
+    const { run } = await simulate(draw(seed, scenario, { faults }), { scenario: checked, faults, ...(parts && { parts: parts() }) });
     return run.violations[0];
   };
   for (let seed = 0; seed < seeds; seed++) {
     for (const scenario of scenarios) {
       signal?.throwIfAborted();
-      const violation = await violationIn(scenario, seed, bug.parts(scenario.parts));
-      if (violation !== undefined && (await violationIn(scenario, seed, scenario.parts)) === undefined)
+      const violation = await violationIn(await withBug(scenario, bug, catalogue), seed);
+      if (violation !== undefined && (await violationIn({ scenario }, seed)) === undefined)
         return { scenario: scenario.id, seed, violation };
     }
   }

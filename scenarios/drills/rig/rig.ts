@@ -9,7 +9,6 @@ import { Emitter } from '../../../src/kelpie/emitter.js';
 import type { KelpieEvent } from '../../../src/kelpie/events/kelpie-events.js';
 import type { NodeAccess, NodeService } from '../../../src/kelpie/node-service.js';
 import { KelpieNode, type NodeOptions } from '../../../src/kelpie/node.js';
-import type { KelpieParts } from '../../../src/kelpie/parts.js';
 import { Deadlines } from '../../../src/kelpie/primitives/deadlines.js';
 import { type Capacities, REAL_CAPACITIES } from '../../../src/kelpie/settings/capacities.js';
 import type { KelpieConfig } from '../../../src/kelpie/settings/config.js';
@@ -48,7 +47,7 @@ export interface NodePlan extends Pick<NodeOptions, 'config' | 'home' | 'waiting
   readonly capacities?: Partial<Capacities>;
   /** By default, the node has the cells. */
   actors?(cells: readonly ActorType[]): readonly ActorType[];
-  services?(): readonly NodeService<KelpieParts>[];
+  services?(): readonly NodeService[];
   platform?(given: Platform): Platform;
 }
 
@@ -96,7 +95,7 @@ export class Rig {
   readonly #seen: Seen<KelpieEvent>[] = [];
   readonly #platforms = new Map<NodeId, Platform>();
   readonly #nodes = new Map<NodeId, KelpieNode>();
-  readonly #accesses = new Map<NodeId, NodeAccess<KelpieParts>>();
+  readonly #accesses = new Map<NodeId, NodeAccess>();
   #client: KelpieClient | undefined;
 
   constructor(site: Site, random: Random) {
@@ -150,7 +149,6 @@ export class Rig {
         ...plan,
         config: { ...CONFIG, ...plan.config },
         capacities: { ...REAL_CAPACITIES, ...plan.capacities },
-        parts: this.#site.parts,
         actors: plan.actors?.(cells) ?? cells,
         services: [...(plan.services?.() ?? []), { name: 'drill', start: (access) => void this.#accesses.set(name, access) }],
       });
@@ -190,7 +188,7 @@ export class Rig {
     return required(this.#nodes.get(name), name);
   }
 
-  access(name: NodeId): NodeAccess<KelpieParts> {
+  access(name: NodeId): NodeAccess {
     return required(this.#accesses.get(name), name);
   }
 

@@ -1,7 +1,6 @@
 /** What the steps of one run share: its hosts, which each step uses for other programs. */
 import type { Micros, NodeId, Platform } from '../../../src/core/ports.js';
 import type { Stage } from '../../../src/core/scenario.js';
-import type { KelpieParts } from '../../../src/kelpie/parts.js';
 import { Fleet, type FleetHost } from '../../shared/operators/fleet.js';
 import { clearStore } from './store.js';
 import { reusable } from './wires.js';
@@ -11,13 +10,11 @@ const SETTLE_MICROS: Micros = 50_000;
 
 export class Site {
   readonly platform: Platform;
-  readonly parts: KelpieParts;
   readonly #fleet: Fleet;
   readonly #programs = new Map<NodeId, (platform: Platform) => Promise<void>>();
 
-  constructor(platform: Platform, stage: Stage<KelpieParts>) {
+  constructor(platform: Platform, stage: Stage) {
     this.platform = { ...platform, transport: reusable(platform.transport) };
-    this.parts = stage.parts;
     this.#fleet = new Fleet(stage, 0, { launch: (name) => stage.hosts.start(name, async (own) => this.#programs.get(name)?.(own)) });
   }
 

@@ -11,7 +11,6 @@ import type { Doubt } from '../../../src/kelpie/agents/agent-state.js';
 import type { Turn } from '../../../src/kelpie/agents/conversation.js';
 import { askModel } from '../../../src/kelpie/agents/model-step.js';
 import { Emitter } from '../../../src/kelpie/emitter.js';
-import { correctParts } from '../../../src/kelpie/parts.js';
 import { fromUtf8, type Json, utf8 } from '../../../src/kelpie/values/json.js';
 import type { Step } from '../rig/drill.js';
 import type { Rig } from '../rig/rig.js';
@@ -191,7 +190,7 @@ const wholeAgent: Step = async (rig) => {
   await rig.start(['n1'], {
     platform(given) {
       const platform = { ...given, services: serving(overflowing(failure(503), 3)) };
-      agents.push(new AgentNode(platform, correctParts, { peerTries: 1 }));
+      agents.push(new AgentNode(platform, { peerTries: 1 }));
       return platform;
     },
     actors: () => agents.flatMap(({ actors }) => actors),

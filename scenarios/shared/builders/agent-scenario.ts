@@ -2,7 +2,6 @@
  * Makes a scenario with agents. Some agents are created before the chaos phase and read after healing. The options say what users ask of
  * them and of other agents, and which coverage goals that should reach.
  */
-import type { KelpieParts } from '../../../src/kelpie/parts.js';
 import type { Workload } from '../../../src/core/run.js';
 import { AgentClient, type AgentOperation } from '../workloads/agent-client.js';
 import { AGENT_KNOBS, agentProgram } from '../workloads/agent-program.js';
@@ -18,7 +17,7 @@ export interface AgentScenarioOptions<Sizes extends Workload>
   readonly permanent: readonly [string, ...string[]];
 }
 
-export function agentScenario<Sizes extends Workload>({ permanent, ...rest }: AgentScenarioOptions<Sizes>): Scenario<KelpieParts> {
+export function agentScenario<Sizes extends Workload>({ permanent, ...rest }: AgentScenarioOptions<Sizes>): Scenario {
   return kelpieScenario<Sizes, AgentOperation, AgentClient>({
     ...rest,
     knobs: { ...AGENT_KNOBS, ...rest.knobs },

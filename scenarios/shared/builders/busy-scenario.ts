@@ -6,12 +6,11 @@ import type { Micros, Platform, Random } from '../../../src/core/ports.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import { SECOND } from '../../../src/core/time.js';
 import { Migrations } from '../../../src/kelpie/migration/migrations.js';
-import type { KelpieParts } from '../../../src/kelpie/parts.js';
 import { drawOperations, evenMoments, numbered, type OperationSlot, pickHot } from '../workloads/draw-operations.js';
 import type { NotebookOperation } from '../workloads/notebook-client.js';
 import type { KelpieKnobs, KelpieProgram } from './kelpie-system.js';
 import { notebookScenario } from './notebook-scenario.js';
-import { probed } from './probes.js';
+import { OWNERSHIP_PROBES } from './probes.js';
 
 export const BUSY_NODES = numbered('n', 3);
 const CLIENTS = 8;
@@ -57,7 +56,7 @@ interface Design extends Required<Pick<Scenario, 'id' | 'summary' | 'sometimes' 
   readonly program?: (platform: Platform) => Partial<KelpieProgram>;
 }
 
-export function busyScenario({ mainFaults, knobs, program, ...design }: Design): Scenario<KelpieParts> {
+export function busyScenario({ mainFaults, knobs, program, ...design }: Design): Scenario {
   const scenario = notebookScenario({
     ...design,
     faultFactor: 0.2,
@@ -66,6 +65,7 @@ export function busyScenario({ mainFaults, knobs, program, ...design }: Design):
     books: BOOKS,
     program: (platform) => ({
       services: [new Migrations()],
+      hooks: OWNERSHIP_PROBES,
       ...program?.(platform),
     }),
     draw(random, chaosMicros) {
@@ -73,10 +73,5 @@ export function busyScenario({ mainFaults, knobs, program, ...design }: Design):
       return { nodes: BUSY_NODES.length, clients: CLIENTS, operations: drawOperations(random, CLIENTS, moments, drawOperation) };
     },
   });
-  return {
-    ...scenario,
-    mainFaults,
-    network: STEADY_NETWORK,
-    serve: (platform, stage) => scenario.serve(platform, { ...stage, parts: probed(stage.parts) }),
-  };
+  return { ...scenario, mainFaults, network: STEADY_NETWORK };
 }

@@ -5,7 +5,6 @@ import { BUGGIFY_POINTS } from '../../../src/kelpie/buggify.js';
 import { PLACEMENT_STRATEGIES } from '../../../src/kelpie/settings/config.js';
 import { Membership } from '../../../src/kelpie/membership/membership.js';
 import { Migrations } from '../../../src/kelpie/migration/migrations.js';
-import { correctParts, type KelpieParts } from '../../../src/kelpie/parts.js';
 import { Reminders } from '../../../src/kelpie/reminders/reminders.js';
 import type { Micros, Platform } from '../../../src/core/ports.js';
 import { AgentClient } from '../workloads/agent-client.js';
@@ -80,14 +79,14 @@ const KNOBS = {
   migrationStepMicros: { min: 2 * SECOND, max: 5 * SECOND, normal: 3 * SECOND },
 } satisfies KelpieKnobs;
 
-export const CLUSTER: Omit<Scenario<KelpieParts>, 'id' | 'summary'> = {
+export const CLUSTER: Omit<Scenario, 'id' | 'summary'> = {
   offers: ['network', 'disk', 'process', 'clock', 'schedule', 'database', 'service', 'resource', 'cluster', 'membership'],
   invariants,
   means: KELPIE_MEANS,
   knobs: KNOBS,
   buggify: BUGGIFY_POINTS,
   variants: KELPIE_VARIANTS,
-  parts: correctParts,
+  parts: undefined,
   convergenceMicros: 180 * SECOND,
   chaosMicros: CHAOS_MICROS,
   ...KELPIE_TIMING,
@@ -166,9 +165,9 @@ export const CLUSTER: Omit<Scenario<KelpieParts>, 'id' | 'summary'> = {
   convergence: () => new ClusterConvergence('ledger:l1'),
 };
 
-const workloadOf = (stage: Stage<KelpieParts>): ClusterWorkload => stage.workload as ClusterWorkload; // `draw` made it
+const workloadOf = (stage: Stage): ClusterWorkload => stage.workload as ClusterWorkload; // `draw` made it
 
-const programsOf = ({ workload }: Stage<KelpieParts>): readonly ProgramOperation[] => workload.operations.filter(isProgramOperation);
+const programsOf = ({ workload }: Stage): readonly ProgramOperation[] => workload.operations.filter(isProgramOperation);
 
 /** A client that uses the bank, the agents and reminders, and migrates ledgers as an operator. */
 class User {
@@ -179,7 +178,7 @@ class User {
   readonly boxes: SandboxClient;
   readonly programs: ProgramClient;
 
-  constructor(platform: Platform, stage: Stage<KelpieParts>, series = '') {
+  constructor(platform: Platform, stage: Stage, series = '') {
     const context = clientContext(platform, stage.workload, { series, nodes: () => nodesInService(stage) });
     this.context = context;
     const { client, history } = context;

@@ -6,7 +6,6 @@ import type { Invariant } from '../../../src/core/invariant.js';
 import { auditDatabase } from '../audit/audit.js';
 import { BUGGIFY_POINTS } from '../../../src/kelpie/buggify.js';
 import type { ClientOptions } from '../../../src/kelpie/calls/client.js';
-import { correctParts, type KelpieParts } from '../../../src/kelpie/parts.js';
 import type { Micros, NodeId, Platform, Random } from '../../../src/core/ports.js';
 import type { Operation, Workload } from '../../../src/core/run.js';
 import type { Capability } from '../../../src/core/seams.js';
@@ -58,16 +57,16 @@ export interface KelpieScenarioOptions<W extends Workload, Op extends Operation,
   /** The case that `explore` searches: a few operations that race. */
   small?(): SmallCase & { readonly workload: W & { readonly operations: readonly Op[] } };
   /** What nodes run. */
-  program(platform: Platform, stage: Stage<KelpieParts> & { readonly workload: W }): KelpieProgram;
+  program(platform: Platform, stage: Stage & { readonly workload: W }): KelpieProgram;
   /** The nodes that this client asks. All when left out. */
   nodesKnownTo?(client: NodeId, workload: W): ClientOptions['nodes'];
-  openClient(context: ClientContext, stage: Stage<KelpieParts>): Client;
+  openClient(context: ClientContext, stage: Stage): Client;
   /** Runs before the chaos phase. */
   setUp?(client: Client, workload: W): Promise<void>;
   /** Runs after healing and reads everything back. `days.sleep` lets reminders come due that are days away. */
   verify(client: Client, workload: W, days: Pick<Days, 'sleep'>): Promise<void>;
   /** With it, `verify` runs a second time after this. */
-  betweenRounds?(platform: Platform, stage: Stage<KelpieParts>): Promise<void>;
+  betweenRounds?(platform: Platform, stage: Stage): Promise<void>;
 }
 
 export const KELPIE_OFFERS: readonly Capability[] = ['network', 'process', 'clock', 'schedule', 'database', 'resource', 'cluster'];
@@ -104,10 +103,10 @@ export const KELPIE_KNOBS = {
 
 export function kelpieScenario<W extends Workload, Op extends Operation, Client extends WorkloadClient<Op>>(
   options: KelpieScenarioOptions<W, Op, Client>,
-): Scenario<KelpieParts> {
+): Scenario {
   // `draw` made the workload and the operations of every case; shrinking only removes some.
-  const workloadOf = (stage: Stage<KelpieParts>): W => stage.workload as W;
-  const openClient = (platform: Platform, stage: Stage<KelpieParts>, series = ''): Client => {
+  const workloadOf = (stage: Stage): W => stage.workload as W;
+  const openClient = (platform: Platform, stage: Stage, series = ''): Client => {
     const nodes = options.nodesKnownTo?.(platform.node, workloadOf(stage));
     return options.openClient(clientContext(platform, stage.workload, { nodes, series }), stage);
   };
@@ -124,7 +123,7 @@ export function kelpieScenario<W extends Workload, Op extends Operation, Client 
     means: KELPIE_MEANS,
     buggify: BUGGIFY_POINTS,
     variants: KELPIE_VARIANTS,
-    parts: correctParts,
+    parts: undefined,
     convergenceMicros: KELPIE_CONVERGENCE_MICROS,
     topicOf: kelpieTopicOf,
     draw: (random, chaosMicros) => options.draw(random, chaosMicros),
@@ -137,7 +136,7 @@ export function kelpieScenario<W extends Workload, Op extends Operation, Client 
       return performOnSchedule(platform, operations as readonly Op[], (operation) => client.perform(operation));
     },
     async verify(platform, stage) {
-      const days = new Days(platform, stage, { expiring: expiringBy(stage.knobs, stage.parts) });
+      const days = new Days(platform, stage, { expiring: expiringBy(stage.knobs) });
       const client = openClient(platform, stage, VERIFY_SERIES);
       await options.verify(client, workloadOf(stage), days);
       if (options.betweenRounds !== undefined) {

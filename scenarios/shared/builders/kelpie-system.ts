@@ -11,23 +11,22 @@ import type { AgentOptions } from '../../../src/kelpie/agents/agent-options.js';
 import { type ClientOptions, KelpieClient } from '../../../src/kelpie/calls/client.js';
 import { type KelpieConfig, kelpieConfig, PLACEMENT_STRATEGIES } from '../../../src/kelpie/settings/config.js';
 import type { InputScope } from '../../../src/kelpie/repeats/input.js';
-import type { Rehearsal } from '../../../src/kelpie/repeats/rehearsal.js';
 import { KelpieNode } from '../../../src/kelpie/node.js';
 import type { NodeService } from '../../../src/kelpie/node-service.js';
-import type { KelpieParts } from '../../../src/kelpie/parts.js';
 import type { Micros, NodeId, Platform } from '../../../src/core/ports.js';
 import type { Operation, Workload } from '../../../src/core/run.js';
 import type { Budget } from '../../../src/core/seams.js';
 import { withApiCounted } from '../workloads/actor-api.js';
 import { numbered } from '../workloads/draw-operations.js';
 import { History } from '../workloads/history.js';
-import { withPlacementProbe } from './probes.js';
+import { probedPlacement } from './probes.js';
 import { HeldResources } from './held-resources.js';
 import { memoryProbe } from './node-memory.js';
 import { type KnobRange, type Stage, serverIds } from '../../../src/core/scenario.js';
 import { SECOND } from '../../../src/core/time.js';
 import { capacitiesOf } from './capacity-knobs.js';
 import type { Capacities } from '../../../src/kelpie/settings/capacities.js';
+import type { NodeHooks } from '../../../src/kelpie/runtime.js';
 
 // Nodes
 
@@ -59,7 +58,7 @@ export interface KelpieProgram {
   readonly capacities?: Capacities;
   readonly waitingBytesMax?: number;
   readonly actorBytesMax?: number;
-  readonly rehearsal?: Rehearsal;
+  readonly hooks?: NodeHooks;
   readonly stopMicrosMax?: Micros;
   /** How many timers its periodic tasks keep. */
   readonly standingTimers?: number;
@@ -69,26 +68,23 @@ export interface KelpieProgram {
 }
 
 /** Runs a node. Resolves when the node has stopped. */
-export const serveKelpie = (platform: Platform, { knobs, parts, calendar }: Stage<KelpieParts>, program: KelpieProgram): Promise<void> =>
+export const serveKelpie = (platform: Platform, { knobs, calendar }: Stage, program: KelpieProgram): Promise<void> =>
   new KelpieNode(platform, {
     ...program,
     config: { ...configOf(knobs), ...program.config },
     capacities: program.capacities ?? capacitiesOf(knobs),
-    parts: { ...onCalendar(parts, calendar), ...(program.rehearsal && { rehearsal: program.rehearsal }) },
+    hooks: { ...onCalendar(calendar), ...program.hooks },
   }).run();
 
 /** Like `serveKelpie`, for Kelpie's own scenarios. One node counts the use of the API, because that costs time. */
-export function serveWatched(platform: Platform, stage: Stage<KelpieParts>, program: KelpieProgram): Promise<void> {
+export function serveWatched(platform: Platform, stage: Stage, program: KelpieProgram): Promise<void> {
   const resources = new HeldResources(platform, program.standingTimers);
-  return serveKelpie(
-    resources.platform,
-    { ...stage, parts: withPlacementProbe(stage.parts, platform.tracer) },
-    {
-      ...program,
-      actors: platform.node === 'n3' ? withApiCounted(program.actors, platform.tracer) : program.actors,
-      services: [...(program.services ?? []), memoryProbe(stage.hosts), resources],
-    },
-  );
+  return serveKelpie(resources.platform, stage, {
+    ...program,
+    hooks: { place: probedPlacement(platform.tracer), ...program.hooks },
+    actors: platform.node === 'n3' ? withApiCounted(program.actors, platform.tracer) : program.actors,
+    services: [...(program.services ?? []), memoryProbe(stage.hosts), resources],
+  });
 }
 
 export function configOf(knobs: Readonly<Record<string, number>>): Partial<KelpieConfig> {
@@ -97,10 +93,9 @@ export function configOf(knobs: Readonly<Record<string, number>>): Partial<Kelpi
 }
 
 /** For `Days`. */
-export const expiringBy = (knobs: Stage<unknown>['knobs'], { expireOutcomes }: KelpieParts): Expiring => ({
+export const expiringBy = (knobs: Stage['knobs']): Expiring => ({
   config: kelpieConfig(configOf(knobs)),
   capacities: capacitiesOf(knobs),
-  expireOutcomes,
 });
 
 // Clients

@@ -2,7 +2,6 @@
  * Makes a scenario with notebooks. Clients append notes and read them; after healing one more note is appended and all notebooks are read.
  * The options say what else nodes run, what clients do and when, and which coverage goals that should reach.
  */
-import type { KelpieParts } from '../../../src/kelpie/parts.js';
 import type { Micros, Platform, Random } from '../../../src/core/ports.js';
 import type { Workload } from '../../../src/core/run.js';
 import { type KelpieScenarioOptions, kelpieScenario } from './kelpie-scenario.js';
@@ -23,10 +22,10 @@ export interface NotebookScenarioOptions<Sizes extends Workload>
   /** How many notebooks are read back at once; 1 when absent. The nodes must have room for so many. */
   readonly readAtOnce?: number;
   /** What nodes run besides notebooks, and their settings. */
-  program?(platform: Platform, stage: Stage<KelpieParts> & { readonly workload: Sizes }): Partial<KelpieProgram>;
+  program?(platform: Platform, stage: Stage & { readonly workload: Sizes }): Partial<KelpieProgram>;
 }
 
-export function notebookScenario<Sizes extends Workload>(design: NotebookScenarioOptions<Sizes>): Scenario<KelpieParts> {
+export function notebookScenario<Sizes extends Workload>(design: NotebookScenarioOptions<Sizes>): Scenario {
   const { books, writtenInSetUp, readAtOnce = 1, program, ...rest } = design;
   const booksOf = typeof books === 'function' ? books : (): readonly string[] => books;
   return kelpieScenario<Sizes, NotebookOperation, NotebookClient>({

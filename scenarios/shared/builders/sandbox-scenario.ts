@@ -1,6 +1,5 @@
 /** Makes a scenario for actors with sandboxes. Each actor has files before the chaos phase, and all are read back after it. */
 import { Migrations } from '../../../src/kelpie/migration/migrations.js';
-import type { KelpieParts } from '../../../src/kelpie/parts.js';
 import { SandboxNode } from '../../../src/kelpie/sandboxes/sandbox-node.js';
 import type { Workload } from '../../../src/core/run.js';
 import { kelpieScenario, type KelpieScenarioOptions } from './kelpie-scenario.js';
@@ -24,7 +23,7 @@ type Design = Pick<Options, 'id' | 'summary' | 'sometimes' | 'offers' | 'faultFa
 
 export const sandboxNode = (pool: SandboxWorkload['pool']): SandboxNode => new SandboxNode({ ...POOL_TIMES, ...pool });
 
-export const sandboxScenario = ({ boxes, knobs, ...design }: Design): Scenario<KelpieParts> =>
+export const sandboxScenario = ({ boxes, knobs, ...design }: Design): Scenario =>
   kelpieScenario<SandboxWorkload, SandboxOperation, SandboxClient>({
     invariants: allInvariantsExcept('conservation'),
     targetActor: 'sandboxes:s1',

@@ -6,7 +6,6 @@
 import { Deadlines } from '../../../src/kelpie/primitives/deadlines.js';
 import { isKelpieErrorCode, isRetriable, KelpieError } from '../../../src/kelpie/values/errors.js';
 import type { Json } from '../../../src/kelpie/values/json.js';
-import { correctParts, type KelpieParts } from '../../../src/kelpie/parts.js';
 import { pauseMicros } from '../../../src/kelpie/primitives/retry.js';
 import { Rpc } from '../../../src/kelpie/calls/rpc.js';
 import { Emitter } from '../../../src/kelpie/emitter.js';
@@ -206,20 +205,20 @@ const OFFERS: readonly Capability[] = ['disk', 'process', 'clock', 'schedule', '
 const FAULT_FACTOR = 3;
 
 export function storageScenario(
-  design: Pick<Scenario<KelpieParts>, 'id' | 'summary' | 'invariants' | 'sometimes' | 'knobs' | 'chaosMicros'> & {
+  design: Pick<Scenario, 'id' | 'summary' | 'invariants' | 'sometimes' | 'knobs' | 'chaosMicros'> & {
     /** Whether the disks lie in half of the cases. False where a disk is the only copy. */
     readonly lyingDisks: boolean;
     readonly order: ReadOrder;
-    storage(platform: Platform, stage: Stage<KelpieParts> & { readonly workload: StorageWorkload }): Storage;
+    storage(platform: Platform, stage: Stage & { readonly workload: StorageWorkload }): Storage;
   },
-): Scenario<KelpieParts> {
+): Scenario {
   const { storage, lyingDisks, order, ...rest } = design;
   return {
     ...rest,
     offers: OFFERS,
     means: KELPIE_MEANS,
     faultFactor: FAULT_FACTOR,
-    parts: correctParts,
+    parts: undefined,
     convergenceMicros: CONVERGENCE_MICROS,
     timeInCallbacks: false,
     topicOf: kelpieTopicOf,

@@ -5,7 +5,6 @@
 import type { Micros } from '../../../src/core/ports.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import { SECOND } from '../../../src/core/time.js';
-import type { KelpieParts } from '../../../src/kelpie/parts.js';
 import type { Workload } from '../../../src/core/run.js';
 import { drawOperations, evenMoments } from '../workloads/draw-operations.js';
 import type { NotebookOperation } from '../workloads/notebook-client.js';
@@ -31,7 +30,7 @@ interface Design
   readonly knobs: KelpieKnobs;
 }
 
-export function takeoverScenario({ mainFaults, knobs, ...design }: Design): Scenario<KelpieParts> {
+export function takeoverScenario({ mainFaults, knobs, ...design }: Design): Scenario {
   const scenario = notebookScenario<Workload>({
     ...design,
     // Other faults would keep the next owner from taking over in time.

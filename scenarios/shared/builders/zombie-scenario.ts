@@ -1,14 +1,14 @@
 /** Makes a scenario in which the owner of a busy actor often loses it unawares. Many invocations read much before they write, which makes that likely. */
-import type { KelpieParts } from '../../../src/kelpie/parts.js';
 import { drawOperations, evenMoments } from '../workloads/draw-operations.js';
 import type { NotebookOperation } from '../workloads/notebook-client.js';
 import { notebookScenario } from './notebook-scenario.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import { SECOND } from '../../../src/core/time.js';
+import type { NodeHooks } from '../../../src/kelpie/runtime.js';
 
 const BOOK = 'notebook:b1';
 
-export const zombieScenario = (design: Required<Pick<Scenario, 'id' | 'summary' | 'sometimes'>>): Scenario<KelpieParts> =>
+export const zombieScenario = (design: Required<Pick<Scenario, 'id' | 'summary' | 'sometimes'>>, hooks: NodeHooks = {}): Scenario =>
   notebookScenario({
     ...design,
     offers: ['process', 'clock', 'schedule', 'database', 'cluster'],
@@ -22,6 +22,7 @@ export const zombieScenario = (design: Required<Pick<Scenario, 'id' | 'summary' 
     },
     targetActor: BOOK,
     books: [BOOK],
+    program: () => ({ hooks }),
     writtenInSetUp: true,
     draw(random, chaosMicros) {
       const count = random.fork('sizes').between(12, 30);

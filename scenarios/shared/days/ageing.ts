@@ -8,7 +8,7 @@ import type { Clock, Micros, Platform } from '../../../src/core/ports.js';
 import { Emitter } from '../../../src/kelpie/emitter.js';
 import type { KelpieConfig } from '../../../src/kelpie/settings/config.js';
 import { ClusterClock } from '../../../src/kelpie/storage/cluster-clock.js';
-import { type ExpireOutcomes, isPassDue } from '../../../src/kelpie/storage/outcome-expiry.js';
+import { expireOutcomes, isPassDue } from '../../../src/kelpie/storage/outcome-expiry.js';
 import { inTransaction } from '../../../src/kelpie/storage/store.js';
 import { KelpieError } from '../../../src/kelpie/values/errors.js';
 import type { Capacities } from '../../../src/kelpie/settings/capacities.js';
@@ -39,16 +39,10 @@ export class AgeingClusterClock extends ClusterClock {
 export interface Expiring {
   readonly config: KelpieConfig;
   readonly capacities: Capacities;
-  readonly expireOutcomes: ExpireOutcomes;
 }
 
 /** Call it right after a skip of this length. */
-export async function ageResults(
-  platform: Platform,
-  calendar: Calendar,
-  { config, capacities, expireOutcomes }: Expiring,
-  micros: Micros,
-): Promise<void> {
+export async function ageResults(platform: Platform, calendar: Calendar, { config, capacities }: Expiring, micros: Micros): Promise<void> {
   const before = ageOf(calendar);
   ages.set(calendar, { micros: before + micros });
   if (!isPassDue(config, before, before + micros)) return;

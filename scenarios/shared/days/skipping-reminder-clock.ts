@@ -1,9 +1,9 @@
 /** The clock of reminders in a simulation. It is the real one, which never sees a skip, and every time that it gives is later by the skipped time. */
 import type { Calendar } from '../../../src/core/calendar.js';
 import type { Clock, Micros } from '../../../src/core/ports.js';
-import type { KelpieParts } from '../../../src/kelpie/parts.js';
 import { ReminderClock } from '../../../src/kelpie/reminders/reminder-clock.js';
 import { AgeingClusterClock } from './ageing.js';
+import type { NodeHooks } from '../../../src/kelpie/runtime.js';
 
 class SkippingReminderClock extends ReminderClock {
   readonly #calendar: Calendar;
@@ -37,12 +37,11 @@ class SkippingReminderClock extends ReminderClock {
   }
 }
 
-/** The parts of a node whose reminders and stored results follow the calendar. A run without one keeps its parts. */
-export const onCalendar = (parts: KelpieParts, calendar: Calendar | undefined): KelpieParts =>
+/** The clocks of a node whose reminders and stored results follow the calendar, if the run has one. */
+export const onCalendar = (calendar: Calendar | undefined): NodeHooks =>
   calendar === undefined
-    ? parts
+    ? {}
     : {
-        ...parts,
         reminderClock: (clock) => new SkippingReminderClock(clock, calendar),
         clusterClock: (clock) => new AgeingClusterClock(clock, calendar),
       };

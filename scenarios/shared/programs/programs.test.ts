@@ -6,13 +6,14 @@ import { wrongInWorkload } from '../../../runner/cases/workload-check.js';
 import type { Case, Operation } from '../../../src/core/run.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import { simulate } from '../../../src/sim/simulate.js';
-import { listBesideWrite } from '../../bugs/list-beside-write.js';
-import { sharedResult } from '../../bugs/shared-result.js';
+import { bugs } from '../../bugs/index.js';
 import { generatedActors } from '../../actors/generated-actors.js';
 import { largeState } from '../../actors/large-state.js';
 import { phantomList } from '../../actors/phantom-list.js';
 import { PROGRAM_OPERATION_KINDS } from './operation-kinds.js';
 import { upgradedOperation } from '../../../runner/stored/kelpie.js';
+import { loadEditedBuiltIn } from '../../../runner/cases/built-in.js';
+import { find } from '../../../runner/cases/catalogue.js';
 
 const drawn = (seed: number, scenario: Scenario = generatedActors): Case => draw(seed, scenario, { faults, profile: 'none' });
 
@@ -32,8 +33,8 @@ const call = (steps: readonly object[], more = {}) => ({
   ...more,
 });
 
-async function outcomeOf(run: Case, parts = generatedActors.parts, scenario: Scenario = generatedActors): Promise<string> {
-  const { verdict, violations } = (await simulate(run, { scenario, faults, parts })).run;
+async function outcomeOf(run: Case, scenario: Scenario = generatedActors): Promise<string> {
+  const { verdict, violations } = (await simulate(run, { scenario, faults })).run;
   return violations[0]?.invariant ?? verdict;
 }
 
@@ -121,11 +122,12 @@ describe('bugs of the runtime that the model has shown', () => {
   const twice = call([set], { requestId: 'x', from: 'n1', scribbles: true, atMicros: 0 });
 
   it.each([
-    [listBesideWrite, [call([set]), call([{ do: 'kv.list', prefix: '', awaits: 'at-end' }, set])]],
-    [sharedResult, [twice, twice]],
-  ])('$id', async (bug, operations) => {
+    ['list-beside-write', [call([set]), call([{ do: 'kv.list', prefix: '', awaits: 'at-end' }, set])]],
+    ['shared-result', [twice, twice]],
+  ])('%s', async (id, operations) => {
+    const { scenarios } = await loadEditedBuiltIn(find('bug', bugs, id).edits);
     expect(await outcomeOf(caseOf(operations))).toBe('pass');
-    expect(await outcomeOf(caseOf(operations), bug.parts(generatedActors.parts) as never)).toBe('actors-follow-the-model');
+    expect(await outcomeOf(caseOf(operations), find('scenario', scenarios, generatedActors.id))).toBe('actors-follow-the-model');
   });
 
   it('a call that is refused as overloaded keeps its number, so that the next attempt recognizes the later ones', async () => {

@@ -65,6 +65,6 @@ export function nodeIn(surroundings: Surroundings, { node, random }: Platform, h
     actors: odd?.node === node ? [...actors.filter(({ namespace }) => namespace !== odd.lacks), ...unusedTypes()] : actors,
     ...(actorBytesMax !== undefined && { actorBytesMax }),
     ...(waitingBytesMax !== undefined && { waitingBytesMax }),
-    ...(rehearses && { rehearsal: rehearsalBy(random.fork('rehearsals')) }),
+    ...(rehearses && { hooks: { rehearsal: rehearsalBy(random.fork('rehearsals')) } }),
   };
 }

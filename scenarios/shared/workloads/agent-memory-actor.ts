@@ -10,7 +10,6 @@ import { type ActorRef, actorRef } from '../../../src/kelpie/values/ids.js';
 import type { Json } from '../../../src/kelpie/values/json.js';
 import { CORE_BLOCK_BYTES_MAX, CORE_BYTES_MAX, WORKING_BYTES_MAX } from '../../../src/kelpie/settings/limits.js';
 import { AgentMemory } from '../../../src/kelpie/memory-tiers/agent-memory.js';
-import type { MemoryParts } from '../../../src/kelpie/memory-tiers/memory-parts.js';
 import type { Micros } from '../../../src/core/ports.js';
 
 /** A change of the memory. With `spoils` the invocation then fails and must be rolled back. */
@@ -171,8 +170,8 @@ async function view({ ctx, memory, compare, now, mismatches }: Turn): Promise<Mi
   return { mismatches, marks };
 }
 
-/** @param parts the memory's parts, which a known bug may replace. */
-export const mindType = (parts: MemoryParts): ActorType => {
+/** @param pageSize how many entries the next page of a scan takes. */
+export const mindType = (pageSize: (max: number) => number): ActorType => {
   const actor: Actor<MindState> = {
     initialState: () => ({ entries: {}, blocks: [], passages: 0, counted: 0 }),
     async invoke(ctx, operation, payload) {
@@ -182,7 +181,7 @@ export const mindType = (parts: MemoryParts): ActorType => {
         const mismatch = mismatchOf('the model', expected, seen);
         if (mismatch !== undefined) mismatches.push(`for ${what}, ${mismatch.expected}, but in the memory ${mismatch.seen}`);
       };
-      const turn: Turn = { ctx, memory: new AgentMemory(ctx.kv, () => now, parts), now, mismatches, compare };
+      const turn: Turn = { ctx, memory: new AgentMemory(ctx.kv, () => now, pageSize), now, mismatches, compare };
       if (operation === 'view') return view(turn);
       if (operation !== 'think') throw new KelpieError('invalid-argument', `a mind has no operation ${operation}`);
       // Only the clients of `memory-tiers` send payloads.

@@ -1,6 +1,5 @@
 /** What the nodes of agent scenarios run. */
 import { AgentNode } from '../../../src/kelpie/agents/agent-node.js';
-import type { KelpieParts } from '../../../src/kelpie/parts.js';
 import type { Platform } from '../../../src/core/ports.js';
 import type { KelpieKnobs, KelpieProgram } from '../builders/kelpie-system.js';
 import type { Stage } from '../../../src/core/scenario.js';
@@ -31,10 +30,7 @@ export function agentSettingsOf(knobs: Readonly<Record<string, number>>): Record
   return Object.fromEntries(own.map(([name, value]) => [name.slice(PREFIX.length), value]));
 }
 
-export function agentProgram(
-  platform: Platform,
-  { parts, knobs }: Stage<KelpieParts>,
-): Required<Pick<KelpieProgram, 'actors' | 'services'>> {
-  const agents = new AgentNode(platform, parts, agentSettingsOf(knobs));
+export function agentProgram(platform: Platform, { knobs }: Stage): Required<Pick<KelpieProgram, 'actors' | 'services'>> {
+  const agents = new AgentNode(platform, agentSettingsOf(knobs));
   return { actors: agents.actors, services: [agents] };
 }

@@ -8,7 +8,6 @@ import { simulateCluster, type Stage } from '../fixtures/simulated-cluster.js';
 import { actorRef } from '../values/ids.js';
 import { Membership } from '../membership/membership.js';
 import { KelpieNode } from '../node.js';
-import { correctParts } from '../parts.js';
 import { SECOND } from '../../core/time.js';
 
 const BLOCKED_MICROS = 15 * SECOND;
@@ -50,7 +49,6 @@ const cluster = <T>(nodes: number, config: Partial<KelpieConfig>, script: (act: 
     serve: (platform) =>
       new KelpieNode(platform, {
         config,
-        parts: correctParts,
         actors: [type(platform.node, (micros) => platform.clock.sleep(micros))],
         services: [new Membership({ seeds: names })],
       }).run(),

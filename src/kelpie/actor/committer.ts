@@ -2,21 +2,13 @@
 import { DatabaseError, databaseErrorCode, type Micros } from '../../core/ports.js';
 import { buggified, mayWait } from '../buggify.js';
 import { keyedOf } from '../calls/keyed-request.js';
-import type { HeldClaim } from '../ownership/claims.js';
 import { nestedCallOf } from '../repeats/nested-call.js';
 import { stallCancelled } from '../repeats/cancelled-due-times.js';
 import { reportStall } from '../repeats/unfinished-operations.js';
 import type { StalledRecord } from '../repeats/unfinished-records.js';
 import type { Runtime } from '../runtime.js';
 import { assertPlan } from '../storage/commit-assertions.js';
-import {
-  type CommitParts,
-  type CommitPlan,
-  type CommitResult,
-  type CommitWrites,
-  nextHead,
-  type ResolveCommit,
-} from '../storage/commit.js';
+import { type CommitPlan, type CommitResult, commitWrites, nextHead, resolveCommit } from '../storage/commit.js';
 import type { Head } from '../storage/records.js';
 import { reserveShareOf, type RunChanges } from '../storage/reserve.js';
 import { type Sealed, seal } from '../storage/sealed.js';
@@ -26,11 +18,7 @@ import { type Json, utf8 } from '../values/json.js';
 import { type ActorMemory, sealState } from './actor-memory.js';
 import type { Invocation } from './invocation.js';
 import type { Execution, Task } from './task.js';
-
-export interface CommitterParts extends CommitParts {
-  readonly commit: CommitWrites;
-  readonly resolve: ResolveCommit;
-}
+import type { HeldClaim } from '../ownership/held-claim.js';
 
 /** What one run of the code wants to commit. */
 export interface Changes {
@@ -58,7 +46,7 @@ export type CommitEnd =
   | { readonly kind: 'unresolved'; readonly error: KelpieError };
 
 export class Committer {
-  readonly #runtime: Runtime<CommitterParts>;
+  readonly #runtime: Runtime;
   readonly #held: HeldClaim;
   readonly #memory: ActorMemory;
   readonly #schemaVersion: number;
@@ -67,7 +55,7 @@ export class Committer {
   #committedMicros: Micros;
   #isCommitting = false;
 
-  constructor(runtime: Runtime<CommitterParts>, held: HeldClaim, memory: ActorMemory, head: Head, schemaVersion: number) {
+  constructor(runtime: Runtime, held: HeldClaim, memory: ActorMemory, head: Head, schemaVersion: number) {
     this.#runtime = runtime;
     this.#held = held;
     this.#memory = memory;
@@ -119,7 +107,7 @@ export class Committer {
 
   /** @param stalled gets the due times that stall if the commit is applied. */
   async #send(invocation: Invocation, plan: CommitPlan, stalled: StalledRecord[]): Promise<CommitResult> {
-    const { parts, platform } = this.#runtime;
+    const { platform } = this.#runtime;
     await mayWait(platform, 'commit/wait');
     if (buggified(platform, 'commit/conflict')) {
       return { kind: 'conflict', error: new DatabaseError(databaseErrorCode.notCommitted, 'buggified: not sent') };
@@ -131,7 +119,7 @@ export class Committer {
       if (error instanceof DatabaseError) return { kind: 'conflict', error };
       throw error;
     }
-    const result = await parts.commit(this.#runtime, transaction, plan);
+    const result = await commitWrites(this.#runtime, transaction, plan);
     if (result.kind !== 'done' || !buggified(platform, 'commit/doubt')) return result;
     return { kind: 'unknown', error: new DatabaseError(databaseErrorCode.commitUnknownResult, 'buggified: not believed') };
   }
@@ -214,7 +202,7 @@ export class Committer {
 
   async #resolve(plan: CommitPlan): Promise<'applied' | 'lost' | 'unknown'> {
     try {
-      return await this.#runtime.parts.resolve(this.#runtime, plan);
+      return await resolveCommit(this.#runtime, plan);
     } catch (error) {
       // The head is damaged. The next activation of the actor reports it.
       if (error instanceof KelpieError) return 'unknown';

@@ -8,7 +8,6 @@ import { KelpieError, type KelpieErrorData } from '../values/errors.js';
 import { simulateCluster, type Stage } from '../fixtures/simulated-cluster.js';
 import { actorRef } from '../values/ids.js';
 import { KelpieNode } from '../node.js';
-import { correctParts } from '../parts.js';
 
 const Item = z.object({ sku: z.string(), count: z.number().int().min(1).default(1) });
 type Item = z.infer<typeof Item>;
@@ -53,7 +52,7 @@ const cartsOf = ({ platform }: Stage) => {
 async function withCarts<T>(script: (cart: ReturnType<typeof cartsOf>) => Promise<T>): Promise<T> {
   const { result } = await simulateCluster({
     nodes: 2,
-    serve: (platform) => new KelpieNode(platform, { parts: correctParts, actors: [Cart] }).run(),
+    serve: (platform) => new KelpieNode(platform, { actors: [Cart] }).run(),
     script: (stage) => script(cartsOf(stage)),
   });
   return result;
@@ -76,7 +75,7 @@ async function outcomeOfCode(code: (ctx: Context<{ at?: Date | undefined }>) => 
   });
   const { result } = await simulateCluster({
     nodes: 1,
-    serve: (platform) => new KelpieNode(platform, { parts: correctParts, actors: [Probe, Cart] }).run(),
+    serve: (platform) => new KelpieNode(platform, { actors: [Probe, Cart] }).run(),
     script: ({ platform }) => new KelpieClient(platform, { nodes: ['n1'] }).invoke(actorRef('probe', 'p'), 'run', null),
   });
   return result.kind === 'ok' ? result.result : `${result.error.code}: ${result.error.message}`;

@@ -5,7 +5,9 @@ import { KelpieError } from '../values/errors.js';
 import { lab, labActor, type LabContext, type LabOperation, eventsOf } from '../fixtures/lab.js';
 import type { Json } from '../values/json.js';
 import { ActorKeys } from '../storage/keys.js';
-import { type LeaseTerm, monotonicLeaseTerm } from '../ownership/lease-judge.js';
+import * as commits from '../storage/commit.js';
+import * as leaseJudges from '../ownership/lease-judge.js';
+import { replace } from '../fixtures/replace.js';
 
 const ok = (result: unknown): unknown => ({ kind: 'ok', result });
 
@@ -16,11 +18,8 @@ const take: LabOperation = (ctx) => {
   return 'taken';
 };
 
-/** Lease terms on a clock that is ahead of the timers, as after a pause of the node. */
-const aheadBy = (micros: () => Micros): LeaseTerm => ({
-  ...monotonicLeaseTerm,
-  now: (clock) => monotonicLeaseTerm.now(clock) + micros(),
-});
+/** Puts lease terms on a clock that is ahead of the timers, as after a pause of the node. */
+const aheadBy = (micros: () => Micros): void => replace(leaseJudges, 'termNow', (termNow) => (clock) => termNow(clock) + micros());
 
 describe('an invocation', () => {
   test('that runs again after a conflict gets the same answers from other actors', async () => {
@@ -208,9 +207,9 @@ describe('an invocation', () => {
   test('does not start after the end of the lease, even before the timer fires', async () => {
     let aheadMicros = 0;
     const begun: string[] = [];
+    aheadBy(() => aheadMicros);
     const { result, eventLog } = await lab({
       nodes: 1,
-      parts: { leaseTerm: aheadBy(() => aheadMicros) },
       operations: {
         look: (ctx) => {
           begun.push(ctx.actor.key);
@@ -273,9 +272,9 @@ describe('an invocation', () => {
 
   test('that is stopped with its activation runs on the next one, and is not reported as too slow', async () => {
     let aheadMicros = 0;
+    aheadBy(() => aheadMicros);
     const { result, eventLog } = await lab({
       nodes: 1,
-      parts: { leaseTerm: aheadBy(() => aheadMicros) },
       operations: {
         outlast: async (ctx) => {
           if (aheadMicros > 0) return 'second run';
@@ -292,16 +291,12 @@ describe('an invocation', () => {
 
   test('whose commit is fenced loses its lease to the other claim; after the end of its own lease it releases the claim', async () => {
     const ahead = [1, 0];
+    replace(commits, 'commitWrites', (commitWrites) => async (runtime, transaction, plan) => {
+      const tokens = ahead.shift();
+      return tokens === undefined ? commitWrites(runtime, transaction, plan) : { kind: 'fenced', newestToken: plan.held.token + tokens };
+    });
     const { result, eventLog } = await lab({
       nodes: 1,
-      parts: {
-        commit: async (runtime, transaction, plan) => {
-          const tokens = ahead.shift();
-          return tokens === undefined
-            ? commitWrites(runtime, transaction, plan)
-            : { kind: 'fenced', newestToken: plan.held.token + tokens };
-        },
-      },
       script: ({ call }) => call('a', 'add'),
     });
     expect(result).toEqual(ok(1));
@@ -339,9 +334,9 @@ describe('an invocation', () => {
 
 test('a call that waits when its activation ends has no effect, and fails for certain on the next one', async () => {
   let aheadMicros = 0;
+  aheadBy(() => aheadMicros);
   const { result, eventLog } = await lab({
     nodes: 1,
-    parts: { leaseTerm: aheadBy(() => aheadMicros) },
     operations: {
       refuse: () => {
         throw new KelpieError('invalid-argument', 'it says no');
@@ -370,15 +365,17 @@ describe('a failure of an actor that has called another one', () => {
    */
   async function failureOf(runs: readonly LabOperation[], conflicts: (commits: number) => boolean = () => false) {
     let run = 0;
-    let commits = 0;
+    let tries = 0;
     let aheadMicros = 0;
+    aheadBy(() => aheadMicros);
+    replace(
+      commits,
+      'commitWrites',
+      (commitWrites) => async (runtime, transaction, plan) =>
+        plan.held.actor.key === 'lab:a' && conflicts(++tries) ? conflict : commitWrites(runtime, transaction, plan),
+    );
     const { result, eventLog } = await lab({
       nodes: 1,
-      parts: {
-        leaseTerm: aheadBy(() => aheadMicros),
-        commit: async (runtime, transaction, plan) =>
-          plan.held.actor.key === 'lab:a' && conflicts(++commits) ? conflict : commitWrites(runtime, transaction, plan),
-      },
       operations: {
         try: (ctx: LabContext, payload: never) => runs[Math.min(run++, runs.length - 1)]?.(ctx, payload),
         expire: () => {

@@ -1,8 +1,7 @@
 /** Runs the hooks of one activation. Calls wait while `onActivate` or `onDeactivate` runs, so each needs a way out of a cycle of calls. */
 import type { Call, CallResponse, OutgoingCall } from '../calls/call.js';
 import type { Emitter } from '../emitter.js';
-import type { HeldClaim } from '../ownership/claims.js';
-import { type JournalRuntime, StoredJournal } from '../repeats/stored-journal.js';
+import { StoredJournal } from '../repeats/stored-journal.js';
 import { KelpieError } from '../values/errors.js';
 import type { ActorKey, ActorRef } from '../values/ids.js';
 import type { Actor } from './actor.js';
@@ -10,6 +9,8 @@ import type { Executor } from './execution.js';
 import { HookCalls } from './hook-calls.js';
 import type { MakeCall } from './invocation.js';
 import { type Execution, hookTask, type Task } from './task.js';
+import type { HeldClaim } from '../ownership/held-claim.js';
+import type { Runtime } from '../runtime.js';
 
 /** What the hooks use of their activation and its node. */
 interface HooksOwner {
@@ -24,7 +25,7 @@ interface HooksOwner {
 }
 
 export class Hooks {
-  readonly #runtime: JournalRuntime;
+  readonly #runtime: Runtime;
   readonly #actor: ActorKey;
   readonly #owner: HooksOwner;
   /** Set while a hook runs. */
@@ -32,7 +33,7 @@ export class Hooks {
   /** `onDeactivate` is interrupted, and so does not wait for its calls. */
   #isGivingWay = false;
 
-  constructor(runtime: JournalRuntime, actor: ActorKey, owner: HooksOwner) {
+  constructor(runtime: Runtime, actor: ActorKey, owner: HooksOwner) {
     this.#runtime = runtime;
     this.#actor = actor;
     this.#owner = owner;

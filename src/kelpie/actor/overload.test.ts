@@ -5,9 +5,10 @@ import { KelpieClient } from '../calls/client.js';
 import { eventsOf } from '../fixtures/lab.js';
 import { simulateCluster } from '../fixtures/simulated-cluster.js';
 import { KelpieNode } from '../node.js';
-import { correctParts } from '../parts.js';
 import { DatabaseError, databaseErrorCode } from '../../core/ports.js';
 import { actorRef } from '../values/ids.js';
+import * as commits from '../storage/commit.js';
+import { replace } from '../fixtures/replace.js';
 
 const worker = (clock) => ({
   namespace: 'worker',
@@ -17,7 +18,7 @@ const worker = (clock) => ({
 const onNode = (options, script) =>
   simulateCluster({
     nodes: 1,
-    serve: (platform) => new KelpieNode(platform, { parts: correctParts, actors: [worker(platform.clock)], ...options }).run(),
+    serve: (platform) => new KelpieNode(platform, { actors: [worker(platform.clock)], ...options }).run(),
     script({ platform, world }) {
       const client = new KelpieClient(platform, { nodes: ['n1'], deadlineMicros: 2 * SECOND });
       return script({ work: (micros) => client.invoke(actorRef('worker', 'a'), 'work', micros), clock: platform.clock, world });
@@ -40,11 +41,11 @@ test('a call that is slow by itself causes no rejection', async () => {
 });
 
 test('a call whose commit fails after drainMicros does not run again', async () => {
-  const commit = async ({ platform }) => {
+  replace(commits, 'commitWrites', () => async ({ platform }) => {
     await platform.clock.sleep(SECOND);
     return { kind: 'conflict', error: new DatabaseError(databaseErrorCode.notCommitted, 'a conflict') };
-  };
-  const { eventLog } = await onNode({ config: { drainMicros: 0 }, parts: { ...correctParts, commit } }, ({ work, clock, world }) =>
+  });
+  const { eventLog } = await onNode({ config: { drainMicros: 0 } }, ({ work, clock, world }) =>
     Promise.all([work(1), clock.sleep(SECOND / 2).then(() => world.stop('n1'))]),
   );
   expect(eventsOf(eventLog, 'commit.start')).toHaveLength(1);

@@ -12,13 +12,14 @@ export interface Turn {
   readonly hadMicros: Micros;
 }
 
-/** The time that the next calls must have left to be started, after one has run past its deadline. */
-export type NeededAfter = (late: Turn) => Micros;
-
 const LEFT_PER_WAIT_MAX = 4;
 
 /** Whether the mailbox has used up a fifth of a call's time. Other calls are slow or hurried by themselves. */
 export const hasWaitedLong = ({ waitedMicros, hadMicros }: Turn): boolean => hadMicros > 0 && hadMicros <= LEFT_PER_WAIT_MAX * waitedMicros;
 
-/** Doubles with each miss, but stays below the whole time of that call, so that a fresh one like it is started. */
-export const neededAfter: NeededAfter = ({ waitedMicros, hadMicros }) => hadMicros + Math.min(hadMicros, Math.floor(waitedMicros / 2));
+/**
+ * The time that the next calls must have left to be started, after one has run past its deadline.
+ *
+ * Doubles with each miss, but stays below the whole time of that call, so that a fresh one like it is started.
+ */
+export const neededAfter = ({ waitedMicros, hadMicros }: Turn): Micros => hadMicros + Math.min(hadMicros, Math.floor(waitedMicros / 2));

@@ -5,7 +5,6 @@ import { KelpieClient } from '../calls/client.js';
 import { eventsOf, lab } from '../fixtures/lab.js';
 import { simulateCluster } from '../fixtures/simulated-cluster.js';
 import { KelpieNode } from '../node.js';
-import { correctParts } from '../parts.js';
 import { actorRef } from '../values/ids.js';
 import { defineActor, operation } from './define-actor.js';
 
@@ -21,7 +20,7 @@ test.each([
   const type = defineActor({ name: 'user', state: () => ({}), ...options, operations: { open, add } });
   const { result } = await simulateCluster({
     nodes: 1,
-    serve: (platform) => new KelpieNode(platform, { parts: correctParts, actors: [type] }).run(),
+    serve: (platform) => new KelpieNode(platform, { actors: [type] }).run(),
     async script({ platform }) {
       const client = new KelpieClient(platform, { nodes: ['n1'] });
       let last;

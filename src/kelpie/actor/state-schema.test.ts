@@ -4,7 +4,6 @@ import { SECOND } from '../../core/time.js';
 import { KelpieClient } from '../calls/client.js';
 import { simulateCluster } from '../fixtures/simulated-cluster.js';
 import { KelpieNode } from '../node.js';
-import { correctParts } from '../parts.js';
 import { actorRef } from '../values/ids.js';
 import { defineActor } from './define-actor.js';
 
@@ -16,8 +15,7 @@ async function outcomesOf(state, steps) {
     defineActor({ name: 'one', state: () => state, stateSchema, operations: { run: (ctx) => code(ctx) } }).create(actor);
   const { result } = await simulateCluster({
     nodes: 1,
-    serve: (platform) =>
-      new KelpieNode(platform, { parts: correctParts, actors: [{ namespace: 'one', idleMicros: SECOND, create }] }).run(),
+    serve: (platform) => new KelpieNode(platform, { actors: [{ namespace: 'one', idleMicros: SECOND, create }] }).run(),
     async script({ platform }) {
       const client = new KelpieClient(platform, { nodes: ['n1'] });
       const outcomes = [];

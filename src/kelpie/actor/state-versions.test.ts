@@ -5,7 +5,6 @@ import { KelpieError } from '../values/errors.js';
 import { simulateCluster } from '../fixtures/simulated-cluster.js';
 import { actorRef } from '../values/ids.js';
 import { KelpieNode } from '../node.js';
-import { correctParts } from '../parts.js';
 import { eventsOf } from '../fixtures/member-cluster.js';
 import { defineActor } from './define-actor.js';
 
@@ -41,7 +40,7 @@ test('newer code migrates a state, and older code leaves it alone from its first
     nodes: 2,
     serve: (platform) => {
       const actors = [platform.node === 'n1' ? first : second] as readonly ActorType[];
-      const node = new KelpieNode(platform, { parts: correctParts, actors, config: { placement: 'affinity' } });
+      const node = new KelpieNode(platform, { actors, config: { placement: 'affinity' } });
       nodes.set(platform.node, node);
       return node.run();
     },
@@ -77,7 +76,7 @@ test.each([
     nodes: 0,
     serve: (platform) => {
       const actors = [platform.node === 'n3' ? second : first] as readonly ActorType[];
-      return new KelpieNode(platform, { parts: correctParts, actors, config: { placement, nodeListMicros: 0 } }).run();
+      return new KelpieNode(platform, { actors, config: { placement, nodeListMicros: 0 } }).run();
     },
     script: async ({ platform, start }) => {
       let nodes = ['n3'];
@@ -108,7 +107,7 @@ test.each([10_000_000, 500_000])(
       nodes: 1,
       serve: (platform) => {
         const slow = defineActor({ name: 'cart', state: () => 0, operations: {}, onActivate: () => platform.clock.sleep(60_000_000) });
-        return new KelpieNode(platform, { parts: correctParts, actors: [slow], config: { drainMicros: 100_000 } }).run();
+        return new KelpieNode(platform, { actors: [slow], config: { drainMicros: 100_000 } }).run();
       },
       script: async ({ platform, world }) => {
         await platform.clock.sleep(1_000_000);
@@ -139,7 +138,7 @@ test('a node that stops while an idle actor is deactivated runs its onEnd once',
           proceed();
         };
         const cart = defineActor({ name: 'cart', state: () => 0, operations: {}, onDeactivate, onEnd: () => void ends++ });
-        const node = new KelpieNode(platform, { parts: correctParts, actors: [cart], services, config: { idleMicros: 500_000 } });
+        const node = new KelpieNode(platform, { actors: [cart], services, config: { idleMicros: 500_000 } });
         return node.run();
       },
       script: async ({ platform }) => {

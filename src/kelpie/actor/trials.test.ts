@@ -2,14 +2,14 @@ import { describe, expect, test, vi } from 'vitest';
 import { inside } from '../fixtures/inside.js';
 import { eventsOf, lab, labActor } from '../fixtures/lab.js';
 import { registryKeys } from '../storage/keys.js';
-import { correctParts } from '../parts.js';
 import { leaseRecord, type NamedTrial } from '../storage/records.js';
 import { judgeTrial } from './trials.js';
 import { SECOND } from '../../core/time.js';
+import { renewLeases } from '../ownership/lease-renewal.js';
 
 test('calls on trial in a row do not keep a slow renewal from committing', async () => {
   const { eventLog } = await lab({
-    parts: {
+    nodeHooks: {
       renew(runtime, claims) {
         const { clock, database } = runtime.platform;
         const slow = (options: Parameters<typeof database.transaction>[0]) => {
@@ -18,7 +18,7 @@ test('calls on trial in a row do not keep a slow renewal from committing', async
           return Object.assign(transaction, { commit: () => clock.sleep(SECOND / 5).then(commit) });
         };
         const platform = Object.create(runtime.platform, { database: { value: { transaction: slow } } });
-        return correctParts.renew({ ...runtime, platform }, claims);
+        return renewLeases({ ...runtime, platform }, claims);
       },
     },
     async script({ call, world, owner, sleep }) {

@@ -18,13 +18,13 @@ import type { Clock, Micros } from '../../core/ports.js';
 import { SECOND } from '../../core/time.js';
 import { buggified } from '../buggify.js';
 import type { Call } from '../calls/call.js';
-import type { HeldClaim } from '../ownership/claims.js';
 import { KelpieError } from '../values/errors.js';
 import type { ActorRef, RequestId } from '../values/ids.js';
 import { leaseRecord, type NamedTrial } from '../storage/records.js';
 import type { Runtime } from '../runtime.js';
 import { inTransaction } from '../storage/store.js';
 import { REAL_CAPACITIES } from '../settings/capacities.js';
+import type { HeldClaim } from '../ownership/held-claim.js';
 
 /** How long a node must show life beside the code of a call. */
 const TRIAL_MICROS: Micros = 100_000;
@@ -59,20 +59,14 @@ export interface TrialLeases {
   isClosed(): boolean;
 }
 
-export interface TrialParts {
-  /** Called when the removal of a name has failed. `attempt` resolves to true when no further one is needed. */
-  readonly retryRemoval: (attempt: () => Promise<boolean>, clock: Clock) => Promise<void>;
-}
-
-export const retryRemoval: TrialParts['retryRemoval'] = async (attempt, clock) => {
+/** Follows a failed removal of a name. `attempt` resolves to true when no further one is needed. */
+async function retryRemoval(attempt: () => Promise<boolean>, clock: Clock): Promise<void> {
   do await clock.sleep(REMOVAL_PAUSE_MICROS);
   while (!(await attempt()));
-};
+}
 
 /** Whether a call waits for its turn. `isFirst`: no call of this activation has asked for a trial yet. */
-export type AwaitsTrial = (call: Call, held: HeldClaim, isFirst: boolean) => boolean;
-
-export const awaitsTrial: AwaitsTrial = ({ isRetry, request }, { suspects }, isFirst) =>
+export const awaitsTrial = ({ isRetry, request }: Call, { suspects }: HeldClaim, isFirst: boolean): boolean =>
   isFirst || isRetry === true || suspects?.includes(request) === true;
 
 const NO_TRIAL: Trial = { refusedMicros: 0, end: () => Promise.resolve() };
@@ -106,12 +100,12 @@ export function judgeTrial(
 }
 
 export class Trials {
-  readonly #runtime: Runtime<TrialParts>;
+  readonly #runtime: Runtime;
   readonly #leases: TrialLeases;
   readonly #waiting = new Set<() => void>();
   #busy = false;
 
-  constructor(runtime: Runtime<TrialParts>, leases: TrialLeases) {
+  constructor(runtime: Runtime, leases: TrialLeases) {
     this.#runtime = runtime;
     this.#leases = leases;
     runtime.emitter.gauge('waiting trials', 'work', () => this.#waiting.size + Number(this.#busy));
@@ -181,7 +175,7 @@ export class Trials {
   }
 
   async #end(held: HeldClaim, request: RequestId, endMicros: Micros): Promise<void> {
-    const { parts, platform } = this.#runtime;
+    const { platform } = this.#runtime;
     const wasBlocked = platform.clock.monotonicMicros() > endMicros + LATE_MICROS;
     if (wasBlocked && !this.#leases.mayServe(held)) return this.#next();
 
@@ -189,7 +183,7 @@ export class Trials {
       this.#change(held, (trials) => trials.filter(([name, token]) => name !== request || token !== held.token));
     if (await remove()) return this.#next();
     // The next trial waits for this, so a node has at most one name to remove.
-    void parts.retryRemoval(async () => this.#leases.isClosed() || remove(), platform.clock).then(() => this.#next());
+    void retryRemoval(async () => this.#leases.isClosed() || remove(), platform.clock).then(() => this.#next());
   }
 
   /** Waits until no other call is on trial. Returns false when that takes too long. */

@@ -6,15 +6,13 @@ import type { ClusterClock } from '../storage/cluster-clock.js';
 import { KelpieError } from '../values/errors.js';
 import type { Json } from '../values/json.js';
 import { AgentMemory } from '../memory-tiers/agent-memory.js';
-import type { AgentParts } from './agent-parts.js';
 import { agentRef, type AgentState, fieldsOf } from './agent-state.js';
-import type { IdempotencyLog } from './idempotency.js';
+import { IdempotencyLog } from './idempotency.js';
 import { agentLoop } from './loop.js';
-import type { AgentAccess, AgentOperation } from './operations.js';
+import { type AgentAccess, type AgentOperation, agentOperations } from './operations.js';
 
 /** What the actors of agents use of their node. */
 export interface AgentHost {
-  readonly parts: AgentParts;
   readonly clock: Clock;
   /** Undefined until the node serves. */
   readonly clusterClock: ClusterClock | undefined;
@@ -35,7 +33,7 @@ export class AgentActor implements Actor<AgentState | null | undefined> {
 
   constructor(host: AgentHost) {
     this.#host = host;
-    this.#keys = host.parts.idempotency(() => host.clusterClock, host.keptMicros, host.pageSize);
+    this.#keys = new IdempotencyLog(() => host.clusterClock, host.keptMicros, host.pageSize);
   }
 
   initialState(): null {
@@ -48,9 +46,9 @@ export class AgentActor implements Actor<AgentState | null | undefined> {
   }
 
   async invoke(ctx: Context, operation: string, payload: Json): Promise<Json> {
-    const perform = operationOf(this.#host.parts.agentOperations, operation) ?? operationOf(agentLoop, operation);
+    const perform = operationOf(agentOperations, operation) ?? operationOf(agentLoop, operation);
     if (perform === undefined) {
-      const known = [...Object.keys(this.#host.parts.agentOperations), ...Object.keys(agentLoop)].join(', ');
+      const known = [...Object.keys(agentOperations), ...Object.keys(agentLoop)].join(', ');
       throw new KelpieError('invalid-argument', `agents have no operation ${operation}; they have ${known}`);
     }
     agentRef(ctx.actor.id);
@@ -62,7 +60,7 @@ export class AgentActor implements Actor<AgentState | null | undefined> {
     return {
       ctx,
       clock: host.clock,
-      memory: new AgentMemory(ctx.kv, () => ctx.wallMicros(), { ...host.parts.memory, pageSize: host.pageSize }),
+      memory: new AgentMemory(ctx.kv, () => ctx.wallMicros(), host.pageSize),
       pageSize: host.pageSize,
       keys: this.#keys,
       emit: (event) => host.emit(event),

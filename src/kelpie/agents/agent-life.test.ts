@@ -6,7 +6,6 @@ import { KelpieClient } from '../calls/client.js';
 import { eventsOf } from '../fixtures/lab.js';
 import { simulateCluster, type Stage } from '../fixtures/simulated-cluster.js';
 import { KelpieNode } from '../node.js';
-import { correctParts, type KelpieParts } from '../parts.js';
 import { SandboxNode } from '../sandboxes/sandbox-node.js';
 import { span } from '../storage/keys.js';
 import { readRange } from '../storage/store.js';
@@ -15,6 +14,8 @@ import { fromUtf8, utf8 } from '../values/json.js';
 import { AgentNode } from './agent-node.js';
 import type { AgentOptions } from './agent-options.js';
 import { AgentService } from './agent-service.js';
+import * as commits from '../storage/commit.js';
+import { replace } from '../fixtures/replace.js';
 
 interface LifeStage extends Stage {
   readonly agents: AgentService;
@@ -25,7 +26,6 @@ interface LifeStage extends Stage {
 
 interface Setup {
   readonly options?: Partial<AgentOptions>;
-  readonly parts?: Partial<KelpieParts>;
   readonly toolResult?: string;
 }
 
@@ -46,16 +46,15 @@ function withServices(platform: Platform, toolResult: string): Platform {
   return new Proxy(platform, { get: (target, name) => (name === 'services' ? { call } : target[name]) });
 }
 
-function oneNode<T>(script: (stage: LifeStage) => Promise<T>, { options, parts: changed, toolResult = '"paid"' }: Setup = {}) {
+function oneNode<T>(script: (stage: LifeStage) => Promise<T>, { options, toolResult = '"paid"' }: Setup = {}) {
   return simulateCluster({
     nodes: 1,
     micros: 400 * SECOND,
     serve(given) {
       const platform = withServices(given, toolResult);
-      const parts = { ...correctParts, ...changed };
-      const services = [new AgentNode(platform, parts, { sweepMicros: 2 * SECOND, ...options }), new SandboxNode()];
+      const services = [new AgentNode(platform, { sweepMicros: 2 * SECOND, ...options }), new SandboxNode()];
       const config = { outcomeKeptMicros: 10 * SECOND, idleMicros: 3 * SECOND };
-      return new KelpieNode(platform, { config, parts, actors: services.flatMap(({ actors }) => actors), services }).run();
+      return new KelpieNode(platform, { config, actors: services.flatMap(({ actors }) => actors), services }).run();
     },
     script(stage) {
       const { platform, world } = stage;
@@ -106,13 +105,13 @@ test.each([
   ['too-large', 'failed'],
   ['corrupted', 'timeout'],
 ] as const)('a step that always fails as %s is reported, and its message ends with %s', async (code, end) => {
-  const commit: KelpieParts['commit'] = (runtime, transaction, plan) =>
-    plan.writes.entries.has('memory/core')
-      ? Promise.reject(new KelpieError(code, 'a test'))
-      : correctParts.commit(runtime, transaction, plan);
-  const { result, eventLog } = await oneNode((stage) => converse(stage, use('memory_set', '{"label":"l","text":"t"}')), {
-    parts: { commit },
-  });
+  replace(
+    commits,
+    'commitWrites',
+    (commitWrites) => (runtime, transaction, plan) =>
+      plan.writes.entries.has('memory/core') ? Promise.reject(new KelpieError(code, 'a test')) : commitWrites(runtime, transaction, plan),
+  );
+  const { result, eventLog } = await oneNode((stage) => converse(stage, use('memory_set', '{"label":"l","text":"t"}')));
   expect(result).toBe(end);
   expect(eventsOf(eventLog, 'work.fail')[0]?.body).toMatchObject({ work: 'agent-step', actor: 'agents:a', code });
 });
@@ -140,21 +139,18 @@ test('steps that a stopping node gave back continue at the next sweep, even if t
 
 test('sweeps go on while the sandbox of a deleted agent does not respond', async () => {
   let isStuck = false;
-  const commit: KelpieParts['commit'] = async (runtime, transaction, plan) => {
+  replace(commits, 'commitWrites', (commitWrites) => async (runtime, transaction, plan) => {
     if (isStuck && plan.held.actor.key.startsWith('sandboxes:')) await runtime.platform.clock.sleep(20 * SECOND);
-    return correctParts.commit(runtime, transaction, plan);
-  };
-  const { result } = await oneNode(
-    async (stage) => {
-      await converse(stage, use('write', '{"input":"x"}'));
-      isStuck = true;
-      await stage.agents.delete('a');
-      const before = eventsOf(stage.eventLog, 'sweep.page').length;
-      await stage.sleep(10 * SECOND);
-      return { pages: eventsOf(stage.eventLog, 'sweep.page').length - before, retired: eventsOf(stage.eventLog, 'sweep.retired').length };
-    },
-    { parts: { commit } },
-  );
+    return commitWrites(runtime, transaction, plan);
+  });
+  const { result } = await oneNode(async (stage) => {
+    await converse(stage, use('write', '{"input":"x"}'));
+    isStuck = true;
+    await stage.agents.delete('a');
+    const before = eventsOf(stage.eventLog, 'sweep.page').length;
+    await stage.sleep(10 * SECOND);
+    return { pages: eventsOf(stage.eventLog, 'sweep.page').length - before, retired: eventsOf(stage.eventLog, 'sweep.retired').length };
+  });
   expect(result.retired).toBe(1);
   expect(result.pages).toBeGreaterThanOrEqual(5);
 });
@@ -173,19 +169,21 @@ test('a crash during a call of the model does not count as an interruption of th
 
 test('the result of a tool is kept while its agent is unavailable', async () => {
   let isBusy = false;
-  const commit: KelpieParts['commit'] = (...given) =>
-    isBusy ? Promise.reject(new KelpieError('overloaded', 'a test')) : correctParts.commit(...given);
-  const { result, eventLog } = await oneNode(
-    async (stage) => {
-      const ended = converse(stage, use('pay'));
-      await stage.sleep(1.5 * SECOND);
-      isBusy = true;
-      await stage.sleep(10 * SECOND);
-      isBusy = false;
-      return ended;
-    },
-    { parts: { commit } },
+  replace(
+    commits,
+    'commitWrites',
+    (commitWrites) =>
+      (...given) =>
+        isBusy ? Promise.reject(new KelpieError('overloaded', 'a test')) : commitWrites(...given),
   );
+  const { result, eventLog } = await oneNode(async (stage) => {
+    const ended = converse(stage, use('pay'));
+    await stage.sleep(1.5 * SECOND);
+    isBusy = true;
+    await stage.sleep(10 * SECOND);
+    isBusy = false;
+    return ended;
+  });
   expect(result).toBe('done');
   expect(eventsOf(eventLog, 'peer.call').map(({ body }) => body.service)).toEqual(['model', 'tools', 'model']);
 });

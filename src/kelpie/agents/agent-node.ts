@@ -7,29 +7,25 @@ import type { Rpc } from '../calls/rpc.js';
 import type { ClusterClock } from '../storage/cluster-clock.js';
 import { Emitter } from '../emitter.js';
 import type { NodeAccess, NodeService } from '../node-service.js';
-import type { ReadParts } from '../storage/sealed.js';
 import { AgentActor, type AgentHost } from './agent-actor.js';
 import { type AgentOptions, agentOptions } from './agent-options.js';
-import type { AgentParts } from './agent-parts.js';
 import { AGENTS } from './agent-state.js';
 import { directoryType } from './directory.js';
 import { StepDriver } from './step-driver.js';
 
-export class AgentNode implements NodeService<AgentParts & ReadParts>, AgentHost {
+export class AgentNode implements NodeService, AgentHost {
   readonly name = 'agents';
-  readonly parts: AgentParts;
   readonly clock: Clock;
   readonly keptMicros: Micros;
   readonly pageSize: (max: number) => number;
   readonly actors: readonly ActorType[];
   readonly #emitter: Emitter;
   readonly #driver: StepDriver;
-  #access: NodeAccess<AgentParts & ReadParts> | undefined;
+  #access: NodeAccess | undefined;
 
   /** Errors: `invalid-argument` for an illegal option. */
-  constructor(platform: Platform, parts: AgentParts, changes: Partial<AgentOptions> = {}) {
+  constructor(platform: Platform, changes: Partial<AgentOptions> = {}) {
     const options = agentOptions(changes);
-    this.parts = parts;
     this.clock = platform.clock;
     this.keptMicros = options.keptMicros;
     const pageSize = (max: number): number => batchSize(platform, max, 'kv/short-page');
@@ -47,7 +43,7 @@ export class AgentNode implements NodeService<AgentParts & ReadParts>, AgentHost
     this.#driver.listen(rpc);
   }
 
-  start(access: NodeAccess<AgentParts & ReadParts>): void {
+  start(access: NodeAccess): void {
     this.#access = access;
     access.runtime.clusterClock.measure(this.keptMicros);
     this.#driver.start(access);

@@ -3,11 +3,13 @@ import { describe, expect, test } from 'vitest';
 import { KelpieClient } from '../calls/client.js';
 import { simulateCluster, type KelpieTraceEvent } from '../fixtures/simulated-cluster.js';
 import { KelpieNode } from '../node.js';
-import { correctParts, type KelpieParts } from '../parts.js';
 import { AgentNode } from './agent-node.js';
 import { type AgentResult, AgentService } from './agent-service.js';
-import type { IdempotencyLog, KeyRecord } from './idempotency.js';
+import type { KeyRecord } from './idempotency.js';
 import { SECOND } from '../../core/time.js';
+import * as idempotency from './idempotency.js';
+import { Wal } from '../wal/wal.js';
+import { replace } from '../fixtures/replace.js';
 
 const NODES = ['n1', 'n2', 'n3'];
 const AGENTS = ['a1', 'a2', 'a3'];
@@ -24,7 +26,7 @@ interface Findings {
 }
 
 /** Each client changes, reads and talks to its own agents, while nodes are killed, disks wiped, messages lost and peers fail. */
-async function storm(seed: number, parts: KelpieParts = correctParts): Promise<Findings> {
+async function storm(seed: number): Promise<Findings> {
   const broken: string[] = [];
   let operations = 0;
   const { eventLog } = await simulateCluster({
@@ -32,7 +34,7 @@ async function storm(seed: number, parts: KelpieParts = correctParts): Promise<F
     seed,
     micros: 1_000 * SECOND,
     serve: (platform) => {
-      const agents = new AgentNode(platform, parts, {
+      const agents = new AgentNode(platform, {
         sweepMicros: SECOND,
         sweepPage: 2,
         takeOverMicros: 15 * SECOND,
@@ -46,7 +48,7 @@ async function storm(seed: number, parts: KelpieParts = correctParts): Promise<F
         forwardMicros: SECOND,
         idleMicros: 2 * SECOND,
       };
-      return new KelpieNode(platform, { config, parts, actors: agents.actors, services: [agents] }).run();
+      return new KelpieNode(platform, { config, actors: agents.actors, services: [agents] }).run();
     },
     script: async ({ platform, world, judges, eventLog: soFar }) => {
       const { clock, random } = platform;
@@ -221,10 +223,10 @@ describe('agents in simulated runs', () => {
   });
 
   test('violate one when the journal is not replayed', { tags: 'full', timeout: TIMEOUT_MS }, async () => {
-    const wal = { ...correctParts.wal, replay: () => Promise.resolve() };
+    replace(Wal.prototype, 'pending', () => () => []);
     const broken: string[] = [];
     for (let seed = 1; seed <= SEEDS_MAX && broken.length === 0; seed++) {
-      broken.push(...(await storm(seed, { ...correctParts, wal })).broken);
+      broken.push(...(await storm(seed)).broken);
     }
     expect(broken.join()).toContain('has not replayed');
   });
@@ -232,17 +234,20 @@ describe('agents in simulated runs', () => {
   test(
     'violate one when idempotency keys are kept only in memory',
     async () => {
-      const volatile = (): IdempotencyLog => {
-        const records = new Map<string, KeyRecord>();
-        return {
-          find: (_, key) => Promise.resolve(records.get(key)),
-          store: (_, key, record) => Promise.resolve(void records.set(key, record)),
-          clearOthers: (kv) => kv.clear(),
-        };
-      };
+      replace(
+        idempotency,
+        'IdempotencyLog',
+        () =>
+          class {
+            readonly #records = new Map<string, KeyRecord>();
+            find = (_, key) => Promise.resolve(this.#records.get(key));
+            store = (_, key, record) => Promise.resolve(void this.#records.set(key, record));
+            clearOthers = (kv) => kv.clear();
+          },
+      );
       const broken: string[] = [];
       for (let seed = 1; seed <= SEEDS_MAX && broken.length === 0; seed++) {
-        broken.push(...(await storm(seed, { ...correctParts, idempotency: volatile })).broken);
+        broken.push(...(await storm(seed)).broken);
       }
       expect(broken.length).toBeGreaterThan(0);
     },

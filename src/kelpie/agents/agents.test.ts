@@ -5,12 +5,13 @@ import { KelpieClient } from '../calls/client.js';
 import type { KelpieConfig } from '../settings/config.js';
 import { simulateCluster, type Stage, type KelpieTraceEvent } from '../fixtures/simulated-cluster.js';
 import { KelpieNode } from '../node.js';
-import { correctParts, type KelpieParts } from '../parts.js';
 import { AgentNode } from './agent-node.js';
 import type { AgentOptions } from './agent-options.js';
 import { type AgentResult, AgentService } from './agent-service.js';
 import { agentRef } from './agent-state.js';
 import { SECOND } from '../../core/time.js';
+import * as commits from '../storage/commit.js';
+import { replace } from '../fixtures/replace.js';
 
 interface AgentStage extends Stage {
   readonly service: AgentService;
@@ -24,21 +25,19 @@ interface AgentLab<T> {
   readonly nodes?: number;
   readonly seed?: number;
   readonly micros?: Micros;
-  readonly parts?: Partial<KelpieParts>;
   readonly options?: Partial<AgentOptions>;
   readonly settings?: Partial<KelpieConfig>;
   readonly script: (stage: AgentStage) => Promise<T>;
 }
 
 /** Runs a script against a cluster with agents. */
-function agentLab<T>({ nodes = 3, seed = 1, micros = 400 * SECOND, parts = {}, options = {}, settings = {}, script }: AgentLab<T>) {
+function agentLab<T>({ nodes = 3, seed = 1, micros = 400 * SECOND, options = {}, settings = {}, script }: AgentLab<T>) {
   return simulateCluster({
     nodes,
     seed,
     micros,
     serve: (platform) => {
-      const assembly = { ...correctParts, ...parts };
-      const agents = new AgentNode(platform, assembly, {
+      const agents = new AgentNode(platform, {
         sweepMicros: 2 * SECOND,
         takeOverMicros: 20 * SECOND,
         peerMicros: 5 * SECOND,
@@ -52,7 +51,7 @@ function agentLab<T>({ nodes = 3, seed = 1, micros = 400 * SECOND, parts = {}, o
         forwardMicros: SECOND,
         ...settings,
       };
-      return new KelpieNode(platform, { config, parts: assembly, actors: agents.actors, services: [agents] }).run();
+      return new KelpieNode(platform, { config, actors: agents.actors, services: [agents] }).run();
     },
     script: (stage) => {
       const names = Array.from({ length: nodes }, (_, i) => `n${i + 1}`);
@@ -94,10 +93,16 @@ describe('an agent', () => {
   }, async () => {
     let isBusy = false;
     const conflict = { kind: 'conflict', error: new DatabaseError(databaseErrorCode.notCommitted, 'a test') } as const;
+    replace(
+      commits,
+      'commitWrites',
+      (commitWrites) =>
+        (...given) =>
+          isBusy ? Promise.resolve(conflict) : commitWrites(...given),
+    );
     const { result, eventLog } = await agentLab({
       nodes: 1,
       settings: { outcomeKeptMicros: SECOND, storeMicros: SECOND },
-      parts: { commit: (...given) => (isBusy ? Promise.resolve(conflict) : correctParts.commit(...given)) },
       script: async ({ service, sleep, until }) => {
         valueOf(await service.create('a', { name: 'A' }));
         const answer = service.sendMessage('a', 'hello');

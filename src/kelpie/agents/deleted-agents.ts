@@ -3,9 +3,10 @@ import { KelpieError } from '../values/errors.js';
 import { clearReplaced, clearRetired, readReplaced, readRetired, type RetiredAgent, stampRetired } from './agent-index.js';
 import type { AgentOptions } from './agent-options.js';
 import { agentRef } from './agent-state.js';
-import type { Access, DriverCalls } from './driver-calls.js';
+import type { DriverCalls } from './driver-calls.js';
 import { ProgressWatch } from './progress-watch.js';
 import { sandboxOf } from './step-performer.js';
+import type { NodeAccess } from '../node-service.js';
 
 export class DeletedAgents {
   readonly #options: AgentOptions;
@@ -30,7 +31,7 @@ export class DeletedAgents {
    * Works on the next page of each index, unless the last call is still at work. That can take as long as a failover, since it calls actors
    * whose node may be dead, so other work must not wait for it.
    */
-  async sweep(access: Access): Promise<void> {
+  async sweep(access: NodeAccess): Promise<void> {
     if (this.#isSweeping) return;
     this.#isSweeping = true;
     try {
@@ -43,7 +44,7 @@ export class DeletedAgents {
     }
   }
 
-  async #sweepPages(access: Access): Promise<void> {
+  async #sweepPages(access: NodeAccess): Promise<void> {
     const { runtime } = access;
     const { sweepPage } = this.#options;
     const [retired, replaced] = await Promise.all([
@@ -64,7 +65,7 @@ export class DeletedAgents {
   }
 
   /** One agent that fails must not hold up those after it. The next round tries it again. */
-  async #attempt({ runtime }: Access, agent: string, work: () => Promise<void>): Promise<void> {
+  async #attempt({ runtime }: NodeAccess, agent: string, work: () => Promise<void>): Promise<void> {
     if (this.#isDraining()) return;
     try {
       await work();
@@ -74,7 +75,7 @@ export class DeletedAgents {
     }
   }
 
-  async #forget(access: Access, { agent, incarnation, stamp }: RetiredAgent): Promise<void> {
+  async #forget(access: NodeAccess, { agent, incarnation, stamp }: RetiredAgent): Promise<void> {
     if (incarnation instanceof KelpieError) throw incarnation;
     const { runtime } = access;
     const { clusterClock, emitter, platform } = runtime;
@@ -91,7 +92,7 @@ export class DeletedAgents {
     await clearRetired(runtime, agent);
   }
 
-  async #deleteSandbox(access: Access, agent: string, incarnation: string): Promise<void> {
+  async #deleteSandbox(access: NodeAccess, agent: string, incarnation: string): Promise<void> {
     const sandbox = sandboxOf(agent, incarnation);
     if (access.dispatcher.serves(sandbox)) await this.#calls.actor(access, sandbox, 'delete', null);
   }

@@ -5,11 +5,7 @@ import { type ActorRef, requestId } from '../values/ids.js';
 import type { Json } from '../values/json.js';
 import type { NodeAccess } from '../node-service.js';
 import { pauseMicros } from '../primitives/retry.js';
-import type { ReadParts } from '../storage/sealed.js';
-import type { AgentParts } from './agent-parts.js';
 import { agentRef } from './agent-state.js';
-
-export type Access = NodeAccess<AgentParts & ReadParts>;
 
 /** Attempts of one call before the work on the agent starts again. */
 const CALL_TRIES_MAX = 10;
@@ -27,13 +23,13 @@ export class DriverCalls {
    * Calls an agent on any node. With `once` the call takes effect at most once over all attempts. All attempts together take at most
    * `withinMicros`. Errors: any `KelpieError`.
    */
-  agent(access: Access, agent: string, operation: string, payload: Json, once: boolean, withinMicros?: Micros): Promise<Json> {
+  agent(access: NodeAccess, agent: string, operation: string, payload: Json, once: boolean, withinMicros?: Micros): Promise<Json> {
     return this.actor(access, agentRef(agent), operation, payload, { once, withinMicros });
   }
 
   /** With `request`, the call takes effect once over all nodes that make it under this id. */
   async actor(
-    { runtime, dispatcher }: Access,
+    { runtime, dispatcher }: NodeAccess,
     actor: ActorRef,
     operation: string,
     payload: Json,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { lab } from '../fixtures/lab.js';
-import { EpochIdempotencyLog } from './idempotency.js';
+import { IdempotencyLog } from './idempotency.js';
 
 test('an agent with as many long keys as it may have can be deleted, and keeps them', { tags: 'slow' }, async () => {
   const id = 'a'.repeat(128);
@@ -12,7 +12,7 @@ test('an agent with as many long keys as it may have can be deleted, and keeps t
         for (const other of ['memory/core', 'profile', 'turns/1']) await kv.set(other, 1);
         for (let i = 0; i < 4_000; i++) await kv.set(`idempotency/keys/00000000000${epoch}/${String(i).padEnd(256, 'k')}`, record);
       },
-      delete: ({ kv }) => new EpochIdempotencyLog(() => undefined, 1).clearOthers(kv),
+      delete: ({ kv }) => new IdempotencyLog(() => undefined, 1).clearOthers(kv),
       count: async ({ kv }) => (await kv.list('')).length,
     },
     async script({ call }) {

@@ -6,7 +6,6 @@ import { KelpieClient } from '../calls/client.js';
 import { eventsOf } from '../fixtures/lab.js';
 import { simulateCluster } from '../fixtures/simulated-cluster.js';
 import { KelpieNode } from '../node.js';
-import { correctParts } from '../parts.js';
 import { fromUtf8, utf8 } from '../values/json.js';
 import { AgentNode } from './agent-node.js';
 import { AgentService } from './agent-service.js';
@@ -45,8 +44,8 @@ async function converse(texts, given, options = {}) {
         return { status, headers, body: utf8(JSON.stringify(answer)) };
       }
       const platform = { ...bare, services: { call, has: (service) => service in handlers } };
-      const agents = new AgentNode(platform, correctParts, options);
-      return new KelpieNode(platform, { config: {}, parts: correctParts, actors: agents.actors, services: [agents] }).run();
+      const agents = new AgentNode(platform, options);
+      return new KelpieNode(platform, { config: {}, actors: agents.actors, services: [agents] }).run();
     },
     async script({ platform }) {
       const agents = new AgentService(new KelpieClient(platform, { nodes: ['n1'] }), platform.clock);
@@ -241,8 +240,8 @@ test('a node whose stop is shorter than its drain still hands its step over', as
         return { status: 200, headers: {}, body: utf8(JSON.stringify({ type: 'text', text: bare.node })) };
       }
       const platform = { ...bare, services: { call } };
-      const agents = new AgentNode(platform, correctParts, {});
-      const options = { config: { placement: 'affinity' }, parts: correctParts, stopMicrosMax: 30 * SECOND };
+      const agents = new AgentNode(platform, {});
+      const options = { config: { placement: 'affinity' }, stopMicrosMax: 30 * SECOND };
       return new KelpieNode(platform, { ...options, actors: agents.actors, services: [agents] }).run();
     },
     async script({ platform, world }) {

@@ -10,8 +10,9 @@ import { type ModelRequest, type Next, type Outcome, type Todo } from './steps.j
 import { askModel } from './model-step.js';
 import type { PeerAccess } from './peers.js';
 import { askTool } from './tool-step.js';
-import type { Access, DriverCalls } from './driver-calls.js';
+import type { DriverCalls } from './driver-calls.js';
 import { isRepeatable } from '../storage/upgrade.js';
+import type { NodeAccess } from '../node-service.js';
 
 export type Step = Extract<Next, { readonly kind: 'step' }>;
 
@@ -22,7 +23,7 @@ const POLL_MICROS_MAX: Micros = 2_000_000;
 export interface Drain {
   hasBegun(): boolean;
   /** Ends early when the drain begins. */
-  pause(access: Access, micros: Micros): Promise<void>;
+  pause(access: NodeAccess, micros: Micros): Promise<void>;
 }
 
 export class StepPerformer {
@@ -43,7 +44,7 @@ export class StepPerformer {
   }
 
   /** `past`: the agent no longer has this step. */
-  async outcome(access: Access, agent: string, step: Step): Promise<Outcome | 'past'> {
+  async outcome(access: NodeAccess, agent: string, step: Step): Promise<Outcome | 'past'> {
     const { todo } = step;
     switch (todo.kind) {
       case 'model': {
@@ -80,7 +81,7 @@ export class StepPerformer {
     }
   }
 
-  #peers(access: Access, agent: string, step: Step): PeerAccess {
+  #peers(access: NodeAccess, agent: string, step: Step): PeerAccess {
     const { platform, emitter } = access.runtime;
     const { services, clock, random } = platform;
     const key = keyOf(agent, step);
@@ -90,7 +91,7 @@ export class StepPerformer {
   }
 
   /** A stopping node gives the step back, unless the wait ends within its drain. */
-  async #waitForPeer(access: Access, micros: Micros): Promise<void> {
+  async #waitForPeer(access: NodeAccess, micros: Micros): Promise<void> {
     const { clock } = access.runtime.platform;
     const until = clock.monotonicMicros() + micros;
     await this.#drain.pause(access, micros);
@@ -100,7 +101,7 @@ export class StepPerformer {
   }
 
   /** Runs a program in the sandbox of the agent, once for this step. The model gets to see failures of the program. */
-  async #runInSandbox(access: Access, agent: string, step: Step, command: Json): Promise<Outcome> {
+  async #runInSandbox(access: NodeAccess, agent: string, step: Step, command: Json): Promise<Outcome> {
     const sandbox = sandboxOf(agent, step.incarnation);
     if (!access.dispatcher.serves(sandbox)) {
       return { kind: 'result', content: `error: node ${access.runtime.node} has no sandboxes, so no program was run` };
@@ -116,7 +117,7 @@ export class StepPerformer {
   }
 
   /** Sends a message to another agent, once for this step, and waits for its answer. */
-  async #ask(access: Access, agent: string, step: Step, todo: Extract<Todo, { readonly kind: 'ask' }>): Promise<Outcome> {
+  async #ask(access: NodeAccess, agent: string, step: Step, todo: Extract<Todo, { readonly kind: 'ask' }>): Promise<Outcome> {
     const { clock } = access.runtime.platform;
     const { agent: other, text, chain } = todo;
     const until = clock.monotonicMicros() + this.#options.askMicros;
@@ -148,7 +149,7 @@ export class StepPerformer {
   /**
    * Undefined when an earlier attempt of this step sent the message and the agent still works on it: its number is known only afterwards.
    */
-  async #send(access: Access, agent: string, payload: Json): Promise<Json | undefined> {
+  async #send(access: NodeAccess, agent: string, payload: Json): Promise<Json | undefined> {
     try {
       return await this.#calls.agent(access, agent, 'send', payload, true);
     } catch (error) {
@@ -158,7 +159,7 @@ export class StepPerformer {
   }
 }
 
-function lackingServices({ runtime, dispatcher }: Access, sandbox: ActorRef): readonly string[] {
+function lackingServices({ runtime, dispatcher }: NodeAccess, sandbox: ActorRef): readonly string[] {
   const unknown = ['tools', 'http'].filter((service) => runtime.platform.services.has?.(service) === false);
   return dispatcher.serves(sandbox) ? unknown : [...unknown, 'sandbox'];
 }

@@ -7,10 +7,6 @@ import { CLOSED, type Rpc } from './rpc.js';
 
 export const STOPPING = 'stopping';
 
-export type AnnounceDeparture = (rpc: Rpc, kind: typeof STOPPING | typeof CLOSED, incarnation: number) => void;
-
-export const announceDeparture: AnnounceDeparture = (rpc, kind, incarnation) => rpc.notifyAll(kind, incarnation);
-
 /** Call it before `rpc.listen`. The listener gets both notices, with the node's incarnation in the registry. */
 export function onDeparture(rpc: Rpc, listener: (node: NodeId, incarnation: number) => void): void {
   for (const kind of [STOPPING, CLOSED]) {

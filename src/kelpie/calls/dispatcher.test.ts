@@ -4,7 +4,10 @@ import type { CallResult } from './client.js';
 import { KelpieError } from '../values/errors.js';
 import { eventsOf, lab, labActor, type LabContext, type LabOperation, type LabStage } from '../fixtures/lab.js';
 import type { Json } from '../values/json.js';
-import { correctParts } from '../parts.js';
+import * as commits from '../storage/commit.js';
+import * as intakes from './intake.js';
+import * as limits from '../settings/limits.js';
+import { replace } from '../fixtures/replace.js';
 
 const ok = (result: unknown): unknown => ({ kind: 'ok', result });
 const codeOf = (result: CallResult): string => (result.kind === 'ok' ? 'ok' : `${result.kind} ${result.error.code}`);
@@ -316,9 +319,9 @@ describe('a call between actors', () => {
   });
 
   test('stays unsure when its last attempt fails for certain and an earlier one may have been served', async () => {
+    replace(limits, 'FORWARDS_MAX', () => 1);
     const { result, eventLog } = await lab({
       operations,
-      parts: { afterFailedForward: () => 'give-up' },
       script: async (stage) => {
         const { call, judges, nodes, owner } = stage;
         await call('b', 'add');
@@ -339,6 +342,7 @@ describe('a call between actors', () => {
   });
 
   test('looks up the stored outcome when it is repeated after an uncertain failure and no node remembers the first attempt', async () => {
+    replace(limits, 'FORWARDS_MAX', () => 1);
     const { result, eventLog } = await lab({
       operations: {
         ...operations,
@@ -349,7 +353,6 @@ describe('a call between actors', () => {
           return 'done';
         },
       },
-      parts: { afterFailedForward: () => 'give-up' },
       script: async (stage) => {
         const { call, judges, nodes, owner, world } = stage;
         await call('b', 'get');
@@ -375,6 +378,25 @@ describe('a call between actors', () => {
   test('is not sent again by the run after a conflict, so an overload of its target does not fail it', async () => {
     let refused = 0;
     let conflicts = 0;
+    // The first call of the actor is accepted, and then none while its caller tries again.
+    replace(
+      intakes,
+      'Admission',
+      (Admission) =>
+        class extends Admission {
+          override enter(actor) {
+            return actor === 'lab:b' && conflicts > 0 && refused++ < 100 ? undefined : super.enter(actor);
+          }
+        },
+    );
+    replace(
+      commits,
+      'commitWrites',
+      (commitWrites) => (runtime, transaction, plan) =>
+        plan.held.actor.key === 'lab:a' && conflicts++ === 0
+          ? Promise.resolve({ kind: 'conflict', error: new DatabaseError(databaseErrorCode.notCommitted, 'somebody else was first') })
+          : commitWrites(runtime, transaction, plan),
+    );
     const { result, eventLog } = await lab({
       nodes: 1,
       operations: {
@@ -383,20 +405,6 @@ describe('a call between actors', () => {
           ctx.state.n += 1;
           return ctx.call(labActor('b'), 'add', null, { timeoutMicros: 300_000 });
         },
-      },
-      parts: {
-        // The first call of the actor is accepted, and then none while its caller tries again.
-        admission: (config) => {
-          const own = correctParts.admission(config);
-          return {
-            enter: (actor) => (actor === 'lab:b' && conflicts > 0 && refused++ < 100 ? undefined : own.enter(actor)),
-            leave: (actor) => own.leave(actor),
-          };
-        },
-        commit: (runtime, transaction, plan) =>
-          plan.held.actor.key === 'lab:a' && conflicts++ === 0
-            ? Promise.resolve({ kind: 'conflict', error: new DatabaseError(databaseErrorCode.notCommitted, 'somebody else was first') })
-            : correctParts.commit(runtime, transaction, plan),
       },
       script: async ({ call, nodes }) => {
         await call('a', 'read', 'key');

@@ -1,24 +1,6 @@
 /** Limits on the calls that a node accepts: in total, for one actor, and no new work after it has begun to stop. */
 import type { ActorKey } from '../values/ids.js';
 
-/**
- * Limits the calls that the node has accepted and not answered, separately for each depth: 0 for calls from outside, 1 for calls that an
- * actor makes while it serves one of those, and so on. Calls wait only for deeper ones. With a common limit, waiting calls could keep out
- * the calls that they wait for.
- */
-export interface Intake {
-  /**
-   * Accepts a call, unless the node is stopping (`closed`) or this depth is at its limit (`full`). Each `in` needs one `leave` of the same
-   * depth. `continuesWork`: the node needs the call to finish what it has accepted, so it may enter after `close`.
-   */
-  enter(depth: number, continuesWork?: boolean): 'in' | 'closed' | 'full';
-  leave(depth: number): void;
-  readonly open: number;
-  /** Accepts no new work. Resolves when the last accepted one has left. */
-  close(): Promise<void>;
-  readonly closed: boolean;
-}
-
 /** A limited number of places for each key. */
 class Places<Key> {
   readonly #max: number;
@@ -47,7 +29,12 @@ class Places<Key> {
   }
 }
 
-export class CountingIntake implements Intake {
+/**
+ * Limits the calls that the node has accepted and not answered, separately for each depth: 0 for calls from outside, 1 for calls that an
+ * actor makes while it serves one of those, and so on. Calls wait only for deeper ones. With a common limit, waiting calls could keep out
+ * the calls that they wait for.
+ */
+export class Intake {
   /** By depth. */
   readonly #places: Places<number>;
   #open = 0;
@@ -66,6 +53,10 @@ export class CountingIntake implements Intake {
     return this.#closed;
   }
 
+  /**
+   * Accepts a call, unless the node is stopping (`closed`) or this depth is at its limit (`full`). Each `in` needs one `leave` of the same
+   * depth. `continuesWork`: the node needs the call to finish what it has accepted, so it may enter after `close`.
+   */
   enter(depth: number, continuesWork = false): 'in' | 'closed' | 'full' {
     if (this.#closed && !continuesWork) return 'closed';
     if (this.#places.enter(depth) === undefined) return 'full';
@@ -80,6 +71,7 @@ export class CountingIntake implements Intake {
     for (const resolve of this.#waiters.splice(0)) resolve();
   }
 
+  /** Accepts no new work. Resolves when the last accepted one has left. */
   close(): Promise<void> {
     this.#closed = true;
     if (this.#open === 0) return Promise.resolve();
@@ -88,12 +80,4 @@ export class CountingIntake implements Intake {
 }
 
 /** Limits the calls that wait for one actor. */
-export interface Admission {
-  /** Accepts a call for the actor. Returns how many wait for it now, or undefined at the limit. */
-  enter(actor: ActorKey): number | undefined;
-  leave(actor: ActorKey): void;
-  /** Actors that it keeps a count for. */
-  readonly size?: number;
-}
-
-export class CountingAdmission extends Places<ActorKey> implements Admission {}
+export class Admission extends Places<ActorKey> {}

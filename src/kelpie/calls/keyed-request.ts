@@ -7,7 +7,7 @@ import { digestOf } from '../agents/idempotency.js';
 import { KelpieError } from '../values/errors.js';
 import type { ActorKey, RequestId } from '../values/ids.js';
 import { join } from '../storage/keys.js';
-import { decodeRecord, encodeRecord, type ReadValue } from '../storage/sealed.js';
+import { decodeRecord, encodeRecord } from '../storage/sealed.js';
 import type { Call, KeyedRequest } from './call.js';
 
 export type { KeyedRequest };
@@ -55,24 +55,22 @@ export const writeDigest = (transaction: Transaction, outcome: Bytes, { digest, 
 /** Undefined for an outcome without one. Errors: `corrupted`. */
 export async function readDigest(
   transaction: Transaction,
-  read: ReadValue,
   outcome: Bytes,
   actor: ActorKey,
   request: RequestId,
 ): Promise<Digest | undefined> {
-  const stored = await read(transaction, join(outcome, DIGEST));
+  const stored = await transaction.get(join(outcome, DIGEST));
   return stored && decodeRecord<Digest>(stored, `digest of request ${request} of ${actor}`, DIGEST_FIELDS);
 }
 
 /** Errors: `idempotency-mismatch` when the outcome belongs to another request, `corrupted`. */
 export async function checkDigest(
   transaction: Transaction,
-  read: ReadValue,
   outcome: Bytes,
   { digest }: KeyedRequest,
   actor: ActorKey,
   request: RequestId,
 ): Promise<void> {
-  const found = await readDigest(transaction, read, outcome, actor, request);
+  const found = await readDigest(transaction, outcome, actor, request);
   if (found !== undefined && found.digest !== digest) throw idMismatch(actor, request);
 }

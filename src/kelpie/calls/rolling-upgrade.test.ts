@@ -12,7 +12,6 @@ import { simulateCluster, type Stage } from '../fixtures/simulated-cluster.js';
 import { actorRef } from '../values/ids.js';
 import { registryKeys } from '../storage/keys.js';
 import { KelpieNode } from '../node.js';
-import { correctParts } from '../parts.js';
 import { nodeRecord } from '../storage/records.js';
 import { Rpc } from './rpc.js';
 import { SECOND } from '../../core/time.js';
@@ -55,7 +54,7 @@ const upgrade = <T>(
       const namespaces = types[platform.node];
       if (namespaces === undefined || namespaces === null) return earlierNode(platform);
       const actors = namespaces.map((namespace) => type(namespace, platform.node));
-      return new KelpieNode(platform, { config, parts: correctParts, actors }).run();
+      return new KelpieNode(platform, { config, actors }).run();
     },
     script(stage) {
       const client = new KelpieClient(stage.platform, { nodes: asked, attemptMicros: 2 * SECOND });

@@ -3,7 +3,7 @@ import { encodeAnswer } from './call-messages.js';
 import { AGAIN, failure } from './call.js';
 import { actorRef } from '../values/ids.js';
 import { OwnerCache } from './owner-cache.js';
-import { afterFailedForward, RoutedCall } from './routed-call.js';
+import { RoutedCall } from './routed-call.js';
 import { REAL_CAPACITIES } from '../settings/capacities.js';
 
 const actor = actorRef('lab', 'a');
@@ -16,7 +16,7 @@ const noType = refusal('not-found', { message: 'there are no actors in namespace
 const turn = () => new Promise(setImmediate);
 
 /** A call on a node that gives these deliveries in turn, the last one for ever. The test answers its forwards. */
-async function route(deliveries, { call = {}, cached, active = false, closed = false, next = afterFailedForward } = {}) {
+async function route(deliveries, { call = {}, cached, active = false, closed = false } = {}) {
   const [answers, delivered, sent] = [[], [], []];
   const nodes = { suspect: vi.fn(), trust: vi.fn(), refuses: vi.fn() };
   const owners = new OwnerCache(100);
@@ -25,7 +25,6 @@ async function route(deliveries, { call = {}, cached, active = false, closed = f
     {
       node: 'n1',
       config: { hops: 2, forwardMicros: 100 },
-      parts: { afterFailedForward: next },
       platform: { clock: { monotonicMicros: () => 1_000 }, buggify: () => false },
       emitter: { emit() {}, count() {}, assert: (holds, statement) => expect(holds, statement).toBe(true) },
       capacities: REAL_CAPACITIES,
@@ -125,12 +124,6 @@ test.each([
   const { answer, nodes, sent } = await route([at('n2')], { call: { deadlineMicros: 1_000 + micros } });
   await answer('silence');
   expect([sent[0].patience.micros, nodes.suspect.mock.calls.length]).toEqual([micros, times]);
-});
-
-test('a part may send the call to the same node again', async () => {
-  const { answer, sent, delivered } = await route([at('n2', true)], { next: () => 'same-node' });
-  await answer('silence');
-  expect([sent[1].to, sent[1].body.place, delivered.length]).toEqual(['n2', false, 1]);
 });
 
 test.each([

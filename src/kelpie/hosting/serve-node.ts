@@ -9,7 +9,6 @@ import { clusterServices } from '../cluster-services.js';
 import { LocalCaller } from '../calls/local-caller.js';
 import { KelpieNode } from '../node.js';
 import type { NodeAccess } from '../node-service.js';
-import { correctParts } from '../parts.js';
 import type { InputScope } from '../repeats/input.js';
 import { type StalledOperations, stalledOperations } from '../repeats/stalled-operations.js';
 import { SandboxNode } from '../sandboxes/sandbox-node.js';
@@ -71,7 +70,7 @@ export async function serveNode(
 ): Promise<ServedNode> {
   const { log } = platform.tracer;
   const home = await homeIn(config.dataDirectory);
-  const agents = new AgentNode(platform, correctParts, settings.agents);
+  const agents = new AgentNode(platform, settings.agents);
   const sandboxes = config.sandboxes === undefined ? undefined : new SandboxNode({ ...settings.sandboxPool });
   const actors = [...own, ...agents.actors, ...(sandboxes?.actors ?? [])];
   let access: NodeAccess | undefined;
@@ -92,10 +91,9 @@ export async function serveNode(
     { name: 'calls', start: (started: NodeAccess) => void (access = started) },
     ...(front === undefined ? [] : [front]),
   ];
-  const parts = { ...correctParts, logThrown: thrownLog(platform), withoutCredentials: platform.tracer.withoutCredentials };
   const node = new KelpieNode(platform, {
     config: settings.kelpie,
-    parts,
+    hooks: { logThrown: thrownLog(platform), withoutCredentials: platform.tracer.withoutCredentials },
     actors,
     services,
     home,

@@ -1,8 +1,8 @@
 /** Logs the unexpected errors of actors with their stacks. Callers get only the message, and may not show it to anybody. */
 import type { Logger } from 'pino';
 import type { Clock, Micros } from '../../core/ports.js';
-import type { KelpieParts } from '../parts.js';
 import { loggedError } from '../../real/logged-error.js';
+import type { NodeHooks } from '../runtime.js';
 
 const PERIOD_MICROS: Micros = 60_000_000;
 /** In each period. An operation has one line for each place that throws. */
@@ -14,7 +14,7 @@ export function thrownLog({
 }: {
   readonly clock: Clock;
   readonly tracer: { readonly log: Logger };
-}): KelpieParts['logThrown'] {
+}): NonNullable<NodeHooks['logThrown']> {
   const logged = new Set<string>();
   let periodEndMicros = 0;
   return (thrown, { key, namespace }, operation) => {

@@ -3,10 +3,9 @@ import type { Micros } from '../../core/ports.js';
 import { kelpieConfig } from '../settings/config.js';
 import { failOverNode } from '../fixtures/dead-node.js';
 import { ACTOR, amongServers, eventsOf, holderOf, play } from '../fixtures/member-cluster.js';
-import { ObservingLeaseJudge } from '../ownership/lease-judge.js';
-import { correctParts, type KelpieParts } from '../parts.js';
 import { actorRef } from '../values/ids.js';
 import { SECOND } from '../../core/time.js';
+import { REAL_CAPACITIES } from '../settings/capacities.js';
 
 vi.setConfig({ testTimeout: 30_000 });
 
@@ -14,11 +13,11 @@ const config = kelpieConfig({ leaseMicros: 6 * SECOND, leaseRenewMicros: SECOND,
 /** Two heartbeats until one is missed, one lease, and one second for the work. */
 const LIMIT: Micros = 2 * config.heartbeatMicros + config.leaseMicros + SECOND;
 /** Fewer leases are remembered than the dead node had. */
-const parts: KelpieParts = { ...correctParts, leaseJudge: (clock) => new ObservingLeaseJudge(clock, 50) };
+const capacities = { ...REAL_CAPACITIES, observedLeases: 50 };
 
 test('the actors of a dead node are free a lease after its first missed heartbeat, and each costs a fixed number of reads', async () => {
-  const few = await failOverNode(100, parts, config, LIMIT);
-  const many = await failOverNode(2_100, parts, config, LIMIT);
+  const few = await failOverNode(100, config, LIMIT, capacities);
+  const many = await failOverNode(2_100, config, LIMIT, capacities);
   expect([few.freed, many.freed]).toEqual([100, 2_100]);
   expect((many.reads - few.reads) / 2_000).toBeLessThan(3);
 });

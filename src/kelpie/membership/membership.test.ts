@@ -14,16 +14,27 @@ import {
   play,
   type PlayOptions,
 } from '../fixtures/member-cluster.js';
-import { correctParts, type KelpieParts } from '../parts.js';
 import { encodeRecord } from '../storage/sealed.js';
 import { inTransaction } from '../storage/store.js';
-import { countVotes, type ElectPrimary } from './changes.js';
+import { countVotes } from './changes.js';
 import { changeView, currentView, MEMBER_CHANGES, MEMBER_STATES } from './view.js';
 import { SECOND } from '../../core/time.js';
 import { memberKeys, registryKeys } from '../storage/keys.js';
+import type { Edit } from '../../core/known-bug.js';
+import { find } from '../../../runner/cases/catalogue.js';
+import { importing } from '../../../scenarios/bugs/bug.js';
+import { bugs } from '../../../scenarios/bugs/index.js';
+import * as changes from './changes.js';
+import * as failovers from './failover.js';
+import * as seeds from './ask-seeds.js';
+import { edited, replace } from '../fixtures/replace.js';
 
 /** A slow machine needs more than the default for tens of cluster runs. */
 vi.setConfig({ testTimeout: 20_000 });
+
+const editsOfBug = (id: string): readonly Edit[] => find('bug', bugs, id).edits;
+const playWith = async (...edits: readonly Edit[]): Promise<typeof play> =>
+  (await edited<{ play: typeof play }>('fixtures/member-cluster.ts', ...edits)).play;
 
 describe('joining', () => {
   test('the first node founds the cluster, the others are admitted, and one is elected', async () => {
@@ -90,7 +101,8 @@ describe('joining', () => {
   });
 
   test('with the bug join-noop a second node never becomes a member', async () => {
-    const { eventLog } = await play(({ sleep }) => sleep(20), { parts: { ...correctParts, askSeeds: () => Promise.resolve(undefined) } });
+    replace(seeds, 'askSeeds', () => () => Promise.resolve(undefined));
+    const { eventLog } = await play(({ sleep }) => sleep(20));
     expect(Object.values(clusterAfter(eventLog).states).filter((state) => state === 'active')).toHaveLength(1);
   });
 });
@@ -118,7 +130,7 @@ describe('leaving', () => {
 
 describe('a node that is killed', () => {
   /** Kills the node with this role, waits, and calls the actor again. */
-  const killed = (role: 'primary' | 'holder', parts: KelpieParts, seed = 1) =>
+  const killed = (role: 'primary' | 'holder', seed = 1) =>
     play(
       async ({ client, world, sleep, eventLog }) => {
         await sleep(4);
@@ -133,12 +145,12 @@ describe('a node that is killed', () => {
         await sleep(8);
         return { victim, began, answer, down };
       },
-      { parts, seed },
+      { seed },
     );
 
   test.each(['primary', 'holder'] as const)('as %s is failed, its actors are released, and it can return', async (role) => {
     for (let seed = 0; seed < 5; seed++) {
-      const { eventLog, result } = await killed(role, correctParts, seed);
+      const { eventLog, result } = await killed(role, seed);
       expectSafe(eventLog);
       expect(result.answer).toEqual({ kind: 'ok', result: 2 });
       expect(result.down.states[result.victim]).toBe('failed');
@@ -155,7 +167,7 @@ describe('a node that is killed', () => {
   });
 
   test('does not reclaim actors that were released and claimed by other nodes', async () => {
-    const { eventLog } = await killed('holder', correctParts);
+    const { eventLog } = await killed('holder');
     const [freed] = eventsOf(eventLog, 'failover.actor');
     const next = eventsOf(eventLog, 'claim.commit').find(({ token }) => token > (freed?.token ?? 0));
     expect(next?.version).toBeGreaterThan(freed?.version ?? 0);
@@ -185,8 +197,8 @@ describe('a node that is killed', () => {
   );
 
   test('with the bug failover-noop has its actors queued but never released', async () => {
-    const noop: KelpieParts = { ...correctParts, failOver: () => Promise.resolve({ waiting: 1 }) };
-    const { eventLog } = await killed('holder', noop);
+    replace(failovers, 'failOver', () => () => Promise.resolve({ waiting: 1 }));
+    const { eventLog } = await killed('holder');
     expect(eventsOf(eventLog, 'failover.plan').length).toBeGreaterThan(0);
     expect(eventsOf(eventLog, 'failover.actor')).toEqual([]);
     expect(eventsOf(eventLog, 'failover.done')).toEqual([]);
@@ -263,32 +275,32 @@ describe('a partition', () => {
   });
 
   /** Kills the primary of a pair. The remaining node is not a majority. */
-  const halved = (parts: KelpieParts) =>
-    play(
+  const halved = (playing = play) =>
+    playing(
       async ({ world, sleep, eventLog }) => {
         await sleep(4);
         const primary = clusterAfter(eventLog).primary?.node ?? 'none';
         world.kill(primary, 'test');
         await sleep(10);
       },
-      { nodes: 2, parts },
+      { nodes: 2 },
     );
 
   test('into two halves elects nobody', async () => {
-    const { eventLog } = await halved(correctParts);
+    const { eventLog } = await halved();
     expectSafe(eventLog);
     expect(eventsOf(eventLog, 'primary.elect')).toHaveLength(1);
   });
 
   test('into two halves elects somebody with the bug quorumless-election', async () => {
-    await expect(halved({ ...correctParts, hasMajority: () => true })).rejects.toThrow(/elected by a majority/);
+    await expect(halved(await playWith(...editsOfBug('quorumless-election')))).rejects.toThrow(/elected by a majority/);
   });
 });
 
 describe('when only heartbeats are lost', () => {
   /** The node runs, gets calls and renews its leases. Only its heartbeats are lost. */
-  const silenced = (parts: KelpieParts, seed: number) =>
-    play(
+  const silenced = (seed: number, playing = play) =>
+    playing(
       async ({ client, judges, sleep, eventLog, platform }) => {
         await sleep(4);
         await client.invoke(ACTOR, 'add', null);
@@ -305,12 +317,12 @@ describe('when only heartbeats are lost', () => {
         await sleep(10);
         return { silent, answers };
       },
-      { parts, seed },
+      { seed },
     );
 
   test('the node is failed, gives up its actors, and joins again with a new incarnation', async () => {
     for (let seed = 0; seed < 4; seed++) {
-      const { eventLog, result } = await silenced(correctParts, seed);
+      const { eventLog, result } = await silenced(seed);
       expectSafe(eventLog);
       expect(eventsOf(eventLog, 'member.deposed').map(({ node }) => node)).toContain(result.silent);
       expect(eventsOf(eventLog, 'node.register').filter(({ node }) => node === result.silent).length).toBeGreaterThan(1);
@@ -321,14 +333,14 @@ describe('when only heartbeats are lost', () => {
   });
 
   test('a node that was replaced still serves, if failover does not wait for leases', async () => {
-    const uncoordinated: KelpieParts = {
-      ...correctParts,
-      mayReplace: () => 0,
-      afterOwnFailure: () => Promise.resolve(false),
-    };
+    const uncoordinated = await playWith(...editsOfBug('heartbeat-lease-uncoordinated'), {
+      file: 'membership/membership.ts',
+      original: 'this.#afterOwnFailure(access)',
+      replacement: 'Promise.resolve(false)',
+    });
     const zombies = [];
     for (let seed = 0; seed < 4; seed++) {
-      const { eventLog } = await silenced(uncoordinated, seed);
+      const { eventLog } = await silenced(seed, uncoordinated);
       const dead = new Map<string, number>();
       for (const { body, node } of eventLog) {
         if (body.type === 'failover.actor') dead.set(body.member, body.token);
@@ -340,46 +352,41 @@ describe('when only heartbeats are lost', () => {
 });
 
 describe('a late heartbeat', () => {
-  const paused = (parts: KelpieParts) =>
-    play(
-      async ({ world, sleep, eventLog }) => {
-        await sleep(4);
-        const victim = names(3).find((node) => node !== clusterAfter(eventLog).primary?.node) ?? 'none';
-        world.pause(victim);
-        await sleep(8);
-        const during = clusterAfter(eventLog);
-        world.resume(victim);
-        await sleep(12);
-        return { victim, during };
-      },
-      { parts },
-    );
+  const paused = (playing = play) =>
+    playing(async ({ world, sleep, eventLog }) => {
+      await sleep(4);
+      const victim = names(3).find((node) => node !== clusterAfter(eventLog).primary?.node) ?? 'none';
+      world.pause(victim);
+      await sleep(8);
+      const during = clusterAfter(eventLog);
+      world.resume(victim);
+      await sleep(12);
+      return { victim, during };
+    });
 
   test('with the bug racy-heartbeat revives a failed member', async () => {
-    const racy: KelpieParts = {
-      ...correctParts,
-      onLateHeartbeat: async (runtime, change, { node, life }) => {
-        await inTransaction(runtime, 'racy heartbeat', async (transaction) => {
-          transaction.set(memberKeys.member(node), encodeRecord({ node, life, state: 'active', change }));
-        });
-        runtime.emitter.emit({
-          type: 'member.state',
-          member: node,
-          nodeLife: life,
-          from: 'failed',
-          to: 'active',
-          by: runtime.node,
-          term: 0,
-          version: 0,
-        });
+    const racy = await playWith(
+      importing('membership/membership.ts', 'inTransaction', '../storage/store.js'),
+      importing('membership/membership.ts', 'memberKeys', '../storage/keys.js'),
+      importing('membership/membership.ts', 'encodeRecord', '../storage/sealed.js'),
+      {
+        file: 'membership/membership.ts',
+        original: '// It is ignored: that node reads the view and learns of its failure.',
+        replacement: `
+          const record = encodeRecord({ node: from, life, state: 'active', change: this.#changeName(runtime) });
+          void this.#attempt(runtime, async () => {
+            await inTransaction(runtime, 'racy heartbeat', async (transaction) => transaction.set(memberKeys.member(from), record));
+            const change = { member: from, nodeLife: life, from: 'failed', to: 'active', by: runtime.node, term: 0, version: 0 };
+            runtime.emitter.emit({ type: 'member.state', ...change });
+          });`,
       },
-    };
+    );
     const { eventLog } = await paused(racy);
     expect(() => expectSafe(eventLog)).toThrow();
   });
 
   test('from a failed incarnation has no effect; the node registers a new one', async () => {
-    const { eventLog, result } = await paused(correctParts);
+    const { eventLog, result } = await paused();
     expectSafe(eventLog);
     expect(result.during.states[result.victim]).toBe('failed');
     expect(eventsOf(eventLog, 'heartbeat.late').map(({ member, nodeLife }) => [member, nodeLife])).toContainEqual([result.victim, 1]);
@@ -414,28 +421,25 @@ describe('elections', () => {
   });
 
   /** Delays one node's writes by a second, so that a second candidate stands at the same time. */
-  const slowCandidate = (parts: KelpieParts) =>
-    play(
-      async ({ judges, world, sleep, eventLog }) => {
-        await sleep(4);
-        const primary = clusterAfter(eventLog).primary?.node ?? 'none';
-        world.kill(primary, 'test');
-        const first = names(3).find((node) => node !== primary);
-        judges.database = ({ node, operation, readOnly }) =>
-          node === first && operation === 'commit' && !readOnly ? { kind: 'delay', micros: SECOND } : undefined;
-        await sleep(8);
-      },
-      { parts },
-    );
+  const slowCandidate = () =>
+    play(async ({ judges, world, sleep, eventLog }) => {
+      await sleep(4);
+      const primary = clusterAfter(eventLog).primary?.node ?? 'none';
+      world.kill(primary, 'test');
+      const first = names(3).find((node) => node !== primary);
+      judges.database = ({ node, operation, readOnly }) =>
+        node === first && operation === 'commit' && !readOnly ? { kind: 'delay', micros: SECOND } : undefined;
+      await sleep(8);
+    });
 
   test('with two candidates at once are decided by one transaction', async () => {
-    const { eventLog } = await slowCandidate(correctParts);
+    const { eventLog } = await slowCandidate();
     expectSafe(eventLog);
     expect(eventsOf(eventLog, 'primary.elect')).toHaveLength(2);
   });
 
   test('that write term and primary in two transactions elect two primaries in one term', async () => {
-    const split: ElectPrimary = async (runtime, change, candidacy) => {
+    replace(changes, 'electPrimary', () => async (runtime, change, candidacy) => {
       const { node, incarnation: life, emitter } = runtime;
       const votes = countVotes(runtime, await currentView(runtime), candidacy);
       if (votes === undefined) return undefined;
@@ -443,8 +447,8 @@ describe('elections', () => {
       const { version } = await changeView(runtime, 'split election', change, () => ({ primary: { node, life, term } }));
       emitter.emit({ type: 'primary.elect', term, nodeLife: life, ...votes, version });
       return term;
-    };
-    await expect(slowCandidate({ ...correctParts, electPrimary: split })).rejects.toThrow(/becomes primary in the next/);
+    });
+    await expect(slowCandidate()).rejects.toThrow(/becomes primary in the next/);
   });
 });
 

@@ -20,9 +20,7 @@ export type Takeover = 'taken-over' | 'alive' | 'undecided';
  * Takes note of the signs of life of all members, and takes the cluster over if none has shown any for long enough. Errors:
  * `store-unavailable`, `corrupted`.
  */
-export type TakeOver = (runtime: Runtime, change: string, silence: SilenceJudge) => Promise<Takeover>;
-
-export const takeOver: TakeOver = async (runtime, change, silence) => {
+export async function takeOver(runtime: Runtime, change: string, silence: SilenceJudge): Promise<Takeover> {
   const { node, incarnation: life } = runtime;
   let result: Takeover = 'alive';
   await changeView(runtime, `takeover by ${node}`, change, async (view, transaction) => {
@@ -53,4 +51,4 @@ export const takeOver: TakeOver = async (runtime, change, silence) => {
     };
   });
   return result;
-};
+}

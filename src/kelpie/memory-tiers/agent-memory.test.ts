@@ -4,7 +4,10 @@ import type { ActorKv, KvEntry, ListOptions } from '../actor/actor.js';
 import { failure } from '../fixtures/failure.js';
 import type { Json } from '../values/json.js';
 import { AgentMemory } from './agent-memory.js';
-import { correctMemoryParts, type MemoryParts } from './memory-parts.js';
+import { Lane } from '../primitives/lane.js';
+import { find } from '../../../runner/cases/catalogue.js';
+import { bugs } from '../../../scenarios/bugs/index.js';
+import { edited, replace } from '../fixtures/replace.js';
 
 /** A key-value space in memory that answers asynchronously, so that operations can interleave. */
 function slowKv(): ActorKv & { readonly map: Map<string, Json> } {
@@ -33,9 +36,9 @@ function slowKv(): ActorKv & { readonly map: Map<string, Json> } {
   };
 }
 
-const memoryAt = (time: { now: number }, parts: MemoryParts = correctMemoryParts) => {
+const memoryAt = (time: { now: number }, Memory = AgentMemory) => {
   const kv = slowKv();
-  return { kv, memory: new AgentMemory(kv, () => time.now, parts) };
+  return { kv, memory: new Memory(kv, () => time.now) };
 };
 
 describe('core memory', () => {
@@ -114,9 +117,9 @@ describe('working memory', () => {
   });
 
   it('reclaims the space of expired entries before it refuses a new one', async () => {
-    const fill = async (parts: MemoryParts): Promise<string> => {
+    const fill = async (Memory: typeof AgentMemory): Promise<string> => {
       const time = { now: 0 };
-      const { working } = memoryAt(time, parts).memory;
+      const { working } = memoryAt(time, Memory).memory;
       for (let i = 0; i < 4; i++) await working.set(`k${i}`, 'x'.repeat(240_000), i < 2 ? { ttlMicros: 10 } : {});
       await expect(working.set('more', 'x'.repeat(200_000))).rejects.toEqual(failure('too-large'));
       time.now = 10;
@@ -125,8 +128,10 @@ describe('working memory', () => {
         (error: { code: string }) => error.code,
       );
     };
-    expect(await fill(correctMemoryParts)).toBe('fits');
-    expect(await fill({ ...correctMemoryParts, reclaim: () => Promise.resolve(0) })).toBe('too-large');
+    expect(await fill(AgentMemory)).toBe('fits');
+    const { edits } = find('bug', bugs, 'expired-entries-capacity');
+    const broken = await edited<{ AgentMemory: typeof AgentMemory }>('memory-tiers/agent-memory.ts', ...edits);
+    expect(await fill(broken.AgentMemory)).toBe('too-large');
   });
 
   it('counts its size correctly after any sequence of operations', async () => {
@@ -177,8 +182,8 @@ describe('archival memory', () => {
 });
 
 describe('concurrent operations on the memory of one agent', () => {
-  const race = async (parts: MemoryParts): Promise<readonly unknown[]> => {
-    const { memory } = memoryAt({ now: 0 }, parts);
+  const race = async (): Promise<readonly unknown[]> => {
+    const { memory } = memoryAt({ now: 0 });
     await Promise.all([
       ...Array.from({ length: 20 }, () => memory.working.increment('n', 1)),
       ...Array.from({ length: 5 }, (_, i) => memory.core.append('log', String(i))),
@@ -188,11 +193,12 @@ describe('concurrent operations on the memory of one agent', () => {
   };
 
   it('run one at a time, across their awaits', async () => {
-    expect(await race(correctMemoryParts)).toEqual([20, '01234', 5]);
+    expect(await race()).toEqual([20, '01234', 5]);
   });
 
   it('would lose changes without the lane', async () => {
-    const [n] = await race({ ...correctMemoryParts, lane: () => ({ run: (operation) => operation() }) });
+    replace(Lane.prototype, 'run', () => (operation) => operation());
+    const [n] = await race();
     expect(n).toBeLessThan(20);
   });
 

@@ -3,8 +3,8 @@ import type { Micros } from '../../core/ports.js';
 import type { ActorKv } from '../actor/actor.js';
 import { ArchivalMemory } from './archival-memory.js';
 import { CoreMemory } from './core-memory.js';
-import { correctMemoryParts, type MemoryParts } from './memory-parts.js';
 import { WorkingMemory } from './working-memory.js';
+import { Lane } from '../primitives/lane.js';
 
 export class AgentMemory {
   readonly core: CoreMemory;
@@ -13,12 +13,13 @@ export class AgentMemory {
 
   /**
    * Make one for each invocation. Its changes commit with the invocation. @param now wall clock in microseconds, by which entries expire.
+   * @param pageSize how many entries the next page of a scan takes; `max` by default.
    */
-  constructor(kv: ActorKv, now: () => Micros, parts: MemoryParts = correctMemoryParts) {
+  constructor(kv: ActorKv, now: () => Micros, pageSize?: (max: number) => number) {
     // The tiers share a lane, because an operation on one may depend on what it read in another.
-    const lane = parts.lane();
+    const lane = new Lane();
     this.core = new CoreMemory(kv, lane);
-    this.working = new WorkingMemory(kv, lane, parts, now);
-    this.archival = new ArchivalMemory(kv, lane, now, parts.pageSize);
+    this.working = new WorkingMemory(kv, lane, now, pageSize);
+    this.archival = new ArchivalMemory(kv, lane, now, pageSize);
   }
 }

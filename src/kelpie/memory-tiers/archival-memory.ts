@@ -4,7 +4,7 @@ import type { ActorKv } from '../actor/actor.js';
 import { KelpieError } from '../values/errors.js';
 import { checkTextBytes } from '../values/json.js';
 import { ARCHIVAL_PASSAGE_BYTES_MAX, INVOCATION_MICROS_MAX } from '../settings/limits.js';
-import type { MemoryLane } from './memory-parts.js';
+import type { Lane } from '../primitives/lane.js';
 
 const PREFIX = 'memory/archival/';
 const END = 'memory/archival0';
@@ -25,11 +25,11 @@ export interface SearchOptions {
 
 export class ArchivalMemory {
   readonly #kv: ActorKv;
-  readonly #lane: MemoryLane;
+  readonly #lane: Lane;
   readonly #pageSize: (max: number) => number;
   readonly #now: () => Micros;
 
-  constructor(kv: ActorKv, lane: MemoryLane, now: () => Micros, pageSize = (max: number): number => max) {
+  constructor(kv: ActorKv, lane: Lane, now: () => Micros, pageSize = (max: number): number => max) {
     this.#pageSize = pageSize;
     this.#kv = kv;
     this.#lane = lane;

@@ -7,7 +7,7 @@ import type { ActorKv } from '../actor/actor.js';
 import { KelpieError } from '../values/errors.js';
 import { checkTextBytes, type Json, toJsonText, utf8 } from '../values/json.js';
 import { WORKING_BYTES_MAX, WORKING_KEY_BYTES_MAX } from '../settings/limits.js';
-import type { MemoryLane, MemoryParts } from './memory-parts.js';
+import type { Lane } from '../primitives/lane.js';
 
 const PREFIX = 'memory/working/';
 /** The first key after all entries. */
@@ -29,15 +29,15 @@ export interface WorkingOptions {
 
 export class WorkingMemory {
   readonly #kv: ActorKv;
-  readonly #lane: MemoryLane;
-  readonly #parts: MemoryParts;
+  readonly #lane: Lane;
+  readonly #pageSize: (max: number) => number;
   readonly #now: () => Micros;
 
   /** @param now wall clock in microseconds, because entries outlive processes. */
-  constructor(kv: ActorKv, lane: MemoryLane, parts: MemoryParts, now: () => Micros) {
+  constructor(kv: ActorKv, lane: Lane, now: () => Micros, pageSize = (max: number): number => max) {
     this.#kv = kv;
     this.#lane = lane;
-    this.#parts = parts;
+    this.#pageSize = pageSize;
     this.#now = now;
   }
 
@@ -100,7 +100,7 @@ export class WorkingMemory {
     const old = await this.#stored(key);
     let others = (await this.#used()) - (old?.bytes ?? 0);
     const lacking = others + bytes - WORKING_BYTES_MAX;
-    if (lacking > 0) others -= await this.#parts.reclaim(() => this.#dropExpired(key, lacking));
+    if (lacking > 0) others -= await this.#dropExpired(key, lacking);
     if (others + bytes > WORKING_BYTES_MAX) throw full(key, others + bytes);
     await this.#kv.set(PREFIX + key, { value, bytes, expiresMicros } satisfies Entry);
     await this.#kv.set(USED, others + bytes);
@@ -136,7 +136,7 @@ export class WorkingMemory {
   async *#entries(): AsyncGenerator<[string, Entry]> {
     let begin = PREFIX;
     for (;;) {
-      const limit = this.#parts.pageSize?.(SWEEP_PAGE) ?? SWEEP_PAGE;
+      const limit = this.#pageSize(SWEEP_PAGE);
       const page = await this.#kv.range(begin, END, { limit });
       for (const { key, value } of page) yield [key.slice(PREFIX.length), value as Entry];
       const last = page.at(-1);
@@ -154,7 +154,8 @@ export class WorkingMemory {
   }
 
   #isExpired(entry: Entry): boolean {
-    return this.#parts.expired(entry.expiresMicros, this.#now());
+    const nowMicros = this.#now();
+    return entry.expiresMicros !== null && nowMicros >= entry.expiresMicros;
   }
 
   #expiry({ ttlMicros }: WorkingOptions): Micros | null {

@@ -7,11 +7,14 @@ import { KelpieError } from '../values/errors.js';
 import { type ClusterRun, simulateCluster, type Stage, type KelpieTraceEvent } from '../fixtures/simulated-cluster.js';
 import { type ActorRef, actorRef } from '../values/ids.js';
 import { KelpieNode } from '../node.js';
-import { correctParts, type KelpieParts } from '../parts.js';
 import { decodeOrder } from './messages.js';
-import { type AbortedStep, migrate, type MigrationSteps } from './migration-parts.js';
+import { type AbortedStep, migrate, type MigrationSteps } from './migration-steps.js';
 import { Migrations } from './migrations.js';
 import { SECOND } from '../../core/time.js';
+import * as claiming from '../ownership/claims.js';
+import * as migrationSteps from './migration-steps.js';
+import { termEnd } from '../ownership/lease-judge.js';
+import { replace } from '../fixtures/replace.js';
 
 /** A slow machine needs more than the default for tens of cluster runs. */
 vi.setConfig({ testTimeout: 20_000 });
@@ -48,13 +51,12 @@ interface Act extends Stage {
   sleep(seconds: number): Promise<void>;
 }
 
-const play = <T>(script: (act: Act) => Promise<T>, parts: KelpieParts = correctParts, seed = 1, seconds = 120): Promise<ClusterRun<T>> =>
+const play = <T>(script: (act: Act) => Promise<T>, seed = 1, seconds = 120): Promise<ClusterRun<T>> =>
   simulateCluster({
     nodes: NODES.length,
     seed,
     micros: seconds * SECOND,
-    serve: (platform) =>
-      new KelpieNode(platform, { config: CONFIG, parts, actors: [counter as ActorType], services: [new Migrations()] }).run(),
+    serve: (platform) => new KelpieNode(platform, { config: CONFIG, actors: [counter as ActorType], services: [new Migrations()] }).run(),
     script: (stage) =>
       script({
         ...stage,
@@ -120,19 +122,17 @@ describe('a migration', () => {
   });
 
   test('puts no call on trial that reaches the target before the order to start', async () => {
+    replace(migrationSteps, 'migrate', (migrate) => (steps) => migrate({ ...steps, start: async () => {} }));
     const actor = actorRef('counter', 'a');
-    const { result } = await play(
-      async ({ client, eventLog }) => {
-        await client.invoke(actor, 'add', null);
-        const to = otherThan(holderOf(eventLog, actor));
-        await client.migrate(actor, to);
-        await client.invoke(actor, 'get', null);
-        const before = eventLog.length;
-        await client.invoke(actor, 'add', null, { requestId: 'mine' });
-        return eventLog.slice(before).filter(({ node, body }) => node === to && (body.type as string) === 'database').length;
-      },
-      { ...correctParts, migrate: (steps) => migrate({ ...steps, start: async () => {} }) },
-    );
+    const { result } = await play(async ({ client, eventLog }) => {
+      await client.invoke(actor, 'add', null);
+      const to = otherThan(holderOf(eventLog, actor));
+      await client.migrate(actor, to);
+      await client.invoke(actor, 'get', null);
+      const before = eventLog.length;
+      await client.invoke(actor, 'add', null, { requestId: 'mine' });
+      return eventLog.slice(before).filter(({ node, body }) => node === to && (body.type as string) === 'database').length;
+    });
     expect(result).toBe(1);
   });
 
@@ -334,14 +334,13 @@ describe('a node that dies during a migration', () => {
 });
 
 /** Repeats a fault at successive moments in one run, each with its own actor. */
-const sweep = (label: string, tries: number, damage: (k: number) => Damage, parts: KelpieParts = correctParts) =>
+const sweep = (label: string, tries: number, damage: (k: number) => Damage) =>
   play(
     async (act) => {
       const results = [];
       for (let k = 0; k < tries; k++) results.push(await sufferOnce(act, actorRef('counter', `${label}-${k}`), damage(k)));
       return results;
     },
-    parts,
     1,
     3_000,
   );
@@ -466,78 +465,60 @@ describe('a database failure during a migration', () => {
 
 describe('known bugs', () => {
   test('a failed migration that is not aborted leaves the actor without an owner', { tags: 'slow' }, async () => {
-    const noAbort: KelpieParts = {
-      ...correctParts,
-      migrate: async (steps) => {
-        for (const step of ['prepare', 'stop', 'transfer', 'move'] as const) await steps[step]();
-        await steps.start();
-        steps.redirect();
-      },
-    };
-    const cut = (parts: KelpieParts) =>
-      sweep(
-        'cut',
-        8,
-        (k) =>
-          ({ judges }, { from, to }) => {
-            let left = k;
-            judges.packet = (event) => (event.phase === 'send' && linked(event, from, to) && left-- <= 0 ? { kind: 'drop' } : undefined);
-          },
-        parts,
-      );
-    const served = (await cut(noAbort)).result.map(({ acknowledged }) => acknowledged);
+    replace(migrationSteps, 'migrate', () => async (steps) => {
+      for (const step of ['prepare', 'stop', 'transfer', 'move'] as const) await steps[step]();
+      await steps.start();
+      steps.redirect();
+    });
+    const cut = () =>
+      sweep('cut', 8, (k) => ({ judges }, { from, to }) => {
+        let left = k;
+        judges.packet = (event) => (event.phase === 'send' && linked(event, from, to) && left-- <= 0 ? { kind: 'drop' } : undefined);
+      });
+    const served = (await cut()).result.map(({ acknowledged }) => acknowledged);
     expect(Math.min(...served)).toBeLessThan(4);
   });
 
   test('a target that starts before the move serves at the same time as the source', async () => {
-    const early: KelpieParts = {
-      ...correctParts,
-      migrate: async (steps) => {
-        let step: AbortedStep = 'prepare';
-        try {
-          for (step of ['prepare', 'stop', 'transfer'] as const) await steps[step]();
-          await steps.start();
-          step = 'move';
-          await steps.move();
-        } catch (error) {
-          steps.abort(step, KelpieError.from(error));
-          throw error;
-        }
-        steps.redirect();
-      },
-      // The target takes the order to start for its claim.
-      claim: async (runtime, requests) => {
-        const [request] = requests;
-        if (request?.startMicros === undefined) return correctParts.claim(runtime, requests);
-        const untilMicros = runtime.parts.leaseTerm.until(request.startMicros, runtime.config);
-        const token = 2;
-        runtime.emitter.emit({
-          type: 'claim.commit',
-          actor: request.actor.key,
-          claim: request.claim,
-          token,
-          generation: token,
-          previous: null,
-          version: -1,
-          count: 1,
-          capacity: 1,
-        });
-        return [{ kind: 'held', held: { ...request, token, placement: new Uint8Array(0), untilMicros } }];
-      },
-    };
-    const { eventLog } = await sweep(
-      'early',
-      2,
-      () =>
-        ({ judges, eventLog: sofar }, { from }) => {
-          const begun = sofar.length;
-          judges.database = (event) =>
-            event.node === from && event.operation === 'commit' && sofar.slice(begun).some(({ body }) => body.type === 'migrate.start')
-              ? { kind: 'fail', code: 1031, applied: false }
-              : undefined;
-        },
-      early,
-    );
+    replace(migrationSteps, 'migrate', () => async (steps) => {
+      let step: AbortedStep = 'prepare';
+      try {
+        for (step of ['prepare', 'stop', 'transfer'] as const) await steps[step]();
+        await steps.start();
+        step = 'move';
+        await steps.move();
+      } catch (error) {
+        steps.abort(step, KelpieError.from(error));
+        throw error;
+      }
+      steps.redirect();
+    });
+    // The target takes the order to start for its claim.
+    replace(claiming, 'claimActors', (claimActors) => async (runtime, requests) => {
+      const [request] = requests;
+      if (request?.startMicros === undefined) return claimActors(runtime, requests);
+      const untilMicros = termEnd(request.startMicros, runtime.config);
+      const token = 2;
+      runtime.emitter.emit({
+        type: 'claim.commit',
+        actor: request.actor.key,
+        claim: request.claim,
+        token,
+        generation: token,
+        previous: null,
+        version: -1,
+        count: 1,
+        capacity: 1,
+      });
+      return [{ kind: 'held', held: { ...request, token, placement: new Uint8Array(0), untilMicros } }];
+    });
+    const { eventLog } = await sweep('early', 2, () => ({ judges, eventLog: sofar }, { from }) => {
+      const begun = sofar.length;
+      judges.database = (event) =>
+        event.node === from && event.operation === 'commit' && sofar.slice(begun).some(({ body }) => body.type === 'migrate.start')
+          ? { kind: 'fail', code: 1031, applied: false }
+          : undefined;
+    });
     expect(() => expectOneActivation(eventLog)).toThrow();
   });
 });
@@ -554,7 +535,7 @@ test('a target that stops during a migration never keeps the actor', async () =>
       await sleep(0.1);
       return (await client.invoke(actor, 'get', null, { deadlineMicros: SECOND })).kind;
     };
-    const { result, eventLog } = await play(script, correctParts, 1, 4);
+    const { result, eventLog } = await play(script, 1, 4);
     expect(result, `a stop after ${micros} us`).toBe('ok');
     if (eventsOf(eventLog, 'migrate.move').length > 0) movedLate += eventsOf(eventLog, 'claim.release-void').length;
   }

@@ -3,7 +3,6 @@
  * other.
  */
 import type { Micros, NodeId } from '../../core/ports.js';
-import type { HeldClaim } from '../ownership/claims.js';
 import { KelpieError } from '../values/errors.js';
 import { registryKeys } from '../storage/keys.js';
 import { HELD_RECORD, leaseRecord, placementRecord } from '../storage/records.js';
@@ -11,6 +10,7 @@ import { readNode } from '../ownership/registry-reads.js';
 import type { Runtime } from '../runtime.js';
 import { inTransaction } from '../storage/store.js';
 import { changeNode, grantLease } from '../ownership/registry-writes.js';
+import type { HeldClaim } from '../ownership/held-claim.js';
 
 /** What the target answered when it agreed. */
 export interface MoveTarget {
@@ -33,9 +33,7 @@ export interface Moved {
  * Moves a claim of this node to the target, which counts its lease from before the move. The actor must be stopped. Errors: `lease-lost`,
  * `node-unavailable`, `overloaded` (nothing was moved), `store-unavailable` (it may have been moved), `corrupted`.
  */
-export type MovePlacement = (runtime: Runtime, held: HeldClaim, target: MoveTarget) => Promise<Moved>;
-
-export const movePlacement: MovePlacement = async (runtime, held, target) => {
+export async function movePlacement(runtime: Runtime, held: HeldClaim, target: MoveTarget): Promise<Moved> {
   const { keys, actor } = held;
   const { value: token, version } = await inTransaction(runtime, `move of ${actor.key} to ${target.node}`, async (transaction) => {
     const [stored, storedLease, source, destination] = await Promise.all([
@@ -80,4 +78,4 @@ export const movePlacement: MovePlacement = async (runtime, held, target) => {
   });
   runtime.emitter.assert(token === held.token + 1 && target.node !== runtime.node, 'a move gives another node the next token', actor.key);
   return { token, version };
-};
+}

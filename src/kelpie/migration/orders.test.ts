@@ -3,16 +3,18 @@ import { expect, test } from 'vitest';
 import { KelpieError } from '../values/errors.js';
 import { inside } from '../fixtures/inside.js';
 import { eventsOf, labActor } from '../fixtures/lab.js';
-import { correctParts } from '../parts.js';
 import { findPlacement } from '../ownership/registry-reads.js';
 import { ADMIN, encodeOrder, MIGRATE_ABORT, MIGRATE_COMPLETE, MIGRATE_PREPARE, MIGRATE_TRANSFER } from './messages.js';
 import { Migrations } from './migrations.js';
 import { SECOND } from '../../core/time.js';
+import * as moves from './move.js';
+import { claimActors } from '../ownership/claims.js';
+import { replace } from '../fixtures/replace.js';
 
 const actor = labActor('a');
 
 /** The actor is on `n1`. Answers are `ok` or a code, with a question mark if it is unsure. */
-const cluster = (script, parts = {}) =>
+const cluster = (script, nodeHooks = {}) =>
   inside(
     async (stage) => {
       await stage.nodes.get('n1').invoke(actor, 'add', null);
@@ -28,7 +30,7 @@ const cluster = (script, parts = {}) =>
       });
     },
     {
-      parts,
+      nodeHooks,
       services: () => [new Migrations()],
       config: {
         invocationMicros: 10 * SECOND,
@@ -60,7 +62,7 @@ test.each([true, false])('a target that is only trying to claim the actor passes
       access('n2').dispatcher.activate(actor);
       expect([await order('n2', { again }), await placed()]).toEqual(['ok', 'n2']);
     },
-    { claim: (runtime, requests) => runtime.platform.clock.sleep(SECOND / 10).then(() => correctParts.claim(runtime, requests)) },
+    { claim: (runtime, requests) => runtime.platform.clock.sleep(SECOND / 10).then(() => claimActors(runtime, requests)) },
   ),
 );
 
@@ -141,12 +143,13 @@ test.each([
 ])('a source whose move fails with %s releases the actor unless it can claim it again: %s', (code, canClaim, answer, holder) => {
   let claims = 0;
   const fail = () => Promise.reject(new KelpieError(code, 'a test'));
+  replace(moves, 'movePlacement', () => fail);
   return cluster(
     async ({ order, sleep, placed }) => {
       expect(await order('n1')).toBe(answer);
       await sleep(SECOND);
       expect(await placed()).toBe(holder);
     },
-    { movePlacement: fail, claim: (...args) => (claims++ === 0 || canClaim ? correctParts.claim(...args) : fail()) },
+    { claim: (...args) => (claims++ === 0 || canClaim ? claimActors(...args) : fail()) },
   );
 });

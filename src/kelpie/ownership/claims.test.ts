@@ -14,6 +14,9 @@ import { HELD_RECORD, leaseRecord, nodeRecord, placementRecord } from '../storag
 import { actorsPlacedOn, hasEnded, listNodes } from './registry-reads.js';
 import { releaseActors, Releases } from './releases.js';
 import { SECOND } from '../../core/time.js';
+import * as store from '../storage/store.js';
+import { termEnd } from './lease-judge.js';
+import { replace } from '../fixtures/replace.js';
 
 const DAMAGE = Uint8Array.of(9);
 const requestOf = (id, more = {}) => ({
@@ -119,7 +122,7 @@ describe('a claim', () => {
   test('that a migration has written counts its lease from before the move', () =>
     registry(async ({ place, claim, runtime }) => {
       await place('n1', 1, 'c');
-      const untilMicros = runtime.parts.leaseTerm.until(5, runtime.config);
+      const untilMicros = termEnd(5, runtime.config);
       expect((await claim({ startMicros: 5 })).held).toMatchObject({ untilMicros, trials: 'none' });
     }));
 
@@ -211,11 +214,14 @@ describe('a release', () => {
     registry(async ({ runtime, sleep, eventLog }) => {
       const sizes = [];
       const errors = ['store-unavailable', undefined, 'corrupted', 'store-unavailable'];
-      const release = async (_, batch) => {
-        const code = errors[sizes.push(batch.length) - 1];
+      replace(store, 'inTransaction', (inTransaction) => async (given, what, body) => {
+        const [, size] = /^release of (\d+) actors$/.exec(what) ?? [];
+        if (size === undefined) return inTransaction(given, what, body);
+        const code = errors[sizes.push(Number(size)) - 1];
         if (code) throw new KelpieError(code, 'a test');
-      };
-      const releases = new Releases({ ...runtime, parts: { release } });
+        return { value: [], version: 0 };
+      });
+      const releases = new Releases(runtime);
       void releases.release(requestOf('a'));
       await sleep(1);
       expect(releases.hasLost).toBe(false);

@@ -15,12 +15,10 @@ import { batchSize } from '../buggify.js';
  * Removes every placement of an earlier incarnation of this node. No such process can still serve: `namesakes.ts` has made sure of
  * that, and the fence refuses the commits of one that hangs. Damaged records are left as they are. Errors: `store-unavailable`.
  */
-export type SweepEarlierIncarnations = (runtime: Runtime) => Promise<void>;
-
-export const sweepEarlierIncarnations: SweepEarlierIncarnations = async (runtime) => {
+export async function sweepEarlierIncarnations(runtime: Runtime): Promise<void> {
   let from: Bytes | undefined = registryKeys.heldBy(runtime.node).begin;
   while (from !== undefined) from = await sweepPage(runtime, from);
-};
+}
 
 /** Returns where the next page begins. */
 async function sweepPage(runtime: Runtime, from: Bytes): Promise<Bytes | undefined> {

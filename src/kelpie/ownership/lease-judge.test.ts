@@ -4,10 +4,11 @@ import type { Clock } from '../../core/ports.js';
 import { kelpieConfig } from '../settings/config.js';
 import { KelpieError } from '../values/errors.js';
 import { lab, labActor, eventsOf } from '../fixtures/lab.js';
-import { monotonicLeaseTerm, ObservingLeaseJudge } from './lease-judge.js';
+import { LeaseJudge, termEnd } from './lease-judge.js';
 import { renewLeases } from './lease-renewal.js';
-import { correctParts } from '../parts.js';
 import type { Lease } from '../storage/records.js';
+import * as memories from '../actor/actor-memory.js';
+import { replace } from '../fixtures/replace.js';
 
 const ok = (result: unknown): unknown => ({ kind: 'ok', result });
 const actor = labActor('a').key;
@@ -41,7 +42,7 @@ function handClock(): Clock & { now: number; wall: number } {
 describe('a challenger', () => {
   test('takes over a lease that has not changed for its whole length, whatever the wall clock shows', () => {
     const clock = handClock();
-    const judge = new ObservingLeaseJudge(clock);
+    const judge = new LeaseJudge(clock);
     expect(judge.expired(actor, lease(1))).toBeUndefined();
     clock.now = 29_999_999;
     clock.wall = 10 ** 15;
@@ -52,7 +53,7 @@ describe('a challenger', () => {
 
   test('starts to count again after a renewal, a new holder, or when the lease was forgotten', () => {
     const clock = handClock();
-    const judge = new ObservingLeaseJudge(clock);
+    const judge = new LeaseJudge(clock);
     judge.expired(actor, lease(1));
     for (const change of [lease(2), lease(2, 2)]) {
       clock.now += 30_000_000;
@@ -67,7 +68,7 @@ describe('a challenger', () => {
 
   test('takes over all actors of a node in the end, however many more they are than the leases it remembers', () => {
     const clock = handClock();
-    const judge = new ObservingLeaseJudge(clock, 100);
+    const judge = new LeaseJudge(clock, 100);
     const left = new Set(Array.from({ length: 450 }, (_, i) => labActor(`a${i}`).key));
     let passes = 0;
     for (; left.size > 0 && passes < 1_000; passes++) {
@@ -84,7 +85,7 @@ describe('a challenger', () => {
 
   test('makes room for new leases when nobody has come back for the old ones', () => {
     const clock = handClock();
-    const judge = new ObservingLeaseJudge(clock, 100);
+    const judge = new LeaseJudge(clock, 100);
     for (let i = 0; i < 100; i++) judge.expired(labActor(`a${i}`).key, lease(1));
     const fresh = labActor('fresh').key;
     clock.now = 60_000_000;
@@ -95,7 +96,7 @@ describe('a challenger', () => {
 
   test('counts from the first time that it read of the end of an incarnation', () => {
     const clock = handClock();
-    const judge = new ObservingLeaseJudge(clock);
+    const judge = new LeaseJudge(clock);
     expect(judge.endedFor('n1', 2)).toBe(0);
     clock.now = 5;
     expect([judge.endedFor('n1', 2), judge.endedFor('n1', 1), judge.endedFor('n2', 2)]).toEqual([5, 5, 0]);
@@ -122,12 +123,12 @@ describe('a challenger', () => {
           const holderAt = (time: number): number => h0 + time + Math.floor((time * holderPpm) / 1_000_000);
           const challengerAt = (time: number): number => c0 + time + Math.floor((time * challengerPpm) / 1_000_000);
           // The holder starts its renewal at time 0. These are the delays until it is written and read.
-          const until = monotonicLeaseTerm.until(holderAt(0), config);
+          const until = termEnd(holderAt(0), config);
           const seenAt = commitDelay + readDelay;
           let stopped = 0;
           while (holderAt(stopped) < until) stopped += 100_000;
           const clock = handClock();
-          const judge = new ObservingLeaseJudge(clock);
+          const judge = new LeaseJudge(clock);
           clock.now = challengerAt(seenAt);
           judge.expired(actor, lease(1));
           let taken = seenAt;
@@ -168,7 +169,7 @@ describe('a lease', () => {
     const { eventLog } = await lab({
       nodes: 1,
       config: { leaseRenewMicros: 2_000_000 },
-      parts: {
+      nodeHooks: {
         renew: (runtime, claims) => {
           renewals.push(runtime.platform.clock.monotonicMicros());
           return renewals.length === 1 ? Promise.reject(new KelpieError('store-unavailable', 'not now')) : renewLeases(runtime, claims);
@@ -190,7 +191,7 @@ describe('a lease', () => {
     let refusals = 0;
     const { eventLog } = await lab({
       nodes: 1,
-      parts: {
+      nodeHooks: {
         renew: async (runtime, claims) => {
           if (refusals++ > 0) return renewLeases(runtime, claims);
           return claims.map(({ token }) => ({ kind: 'lost', newestToken: token + 1 }));
@@ -248,16 +249,14 @@ describe('a lease', () => {
 
   test('that ends while its node is paused between loading and serving activates nothing', async () => {
     let sleepHere: ((node: string) => void) | undefined;
+    replace(memories, 'loadActor', (loadActor) => async (runtime, held) => {
+      const loaded = await loadActor(runtime, held);
+      sleepHere?.(runtime.platform.node);
+      sleepHere = undefined;
+      await runtime.platform.clock.sleep(1);
+      return loaded;
+    });
     const { result, eventLog } = await lab({
-      parts: {
-        load: async (runtime, held) => {
-          const loaded = await correctParts.load(runtime, held);
-          sleepHere?.(runtime.platform.node);
-          sleepHere = undefined;
-          await runtime.platform.clock.sleep(1);
-          return loaded;
-        },
-      },
       script: async ({ call, world, sleep }) => {
         let asleep = '';
         sleepHere = (node) => {
@@ -302,7 +301,7 @@ test('is checked before an answer, which is not sent after its end even before t
   const { result, eventLog } = await lab({
     nodes: 1,
     // Renewals fail, so the first lease ends after five seconds.
-    parts: { renew: () => Promise.reject(new KelpieError('store-unavailable', 'not now')) },
+    nodeHooks: { renew: () => Promise.reject(new KelpieError('store-unavailable', 'not now')) },
     operations: { wait: (ctx) => gate.then(() => ctx.state.n) },
     script: async ({ call, judges, sleep, until, eventLog: sofar }) => {
       judges.timer = ({ node }) => (node === 'n1' ? { kind: 'late', micros: 3_000_000 } : undefined);

@@ -32,42 +32,12 @@ import { dropOldest } from '../primitives/oldest.js';
 import type { Lease } from '../storage/records.js';
 import { REAL_CAPACITIES } from '../settings/capacities.js';
 
-/** How long a holder serves. */
-export interface LeaseTerm {
-  /** The clock that the term counts on, in microseconds. */
-  now(clock: Clock): Micros;
-  /** When the holder stops serving, for a claim or renewal that it started at `startMicros`. */
-  until(startMicros: Micros, config: KelpieConfig): Micros;
-}
+/** The clock that the term of a holder counts on. */
+export const termNow = (clock: Clock): Micros => clock.monotonicMicros();
 
-export const monotonicLeaseTerm: LeaseTerm = {
-  now: (clock) => clock.monotonicMicros(),
-  until: (startMicros, config) => startMicros + config.leaseMicros - config.leaseGraceMicros - config.leaseSkewMicros,
-};
-
-/** Judges the leases of other nodes for all actors. */
-export interface LeaseJudge {
-  /**
-   * Takes note of a lease that was just read. Returns how long it has been unchanged if that is long enough to take the actor over, else
-   * undefined.
-   */
-  expired(actor: ActorKey, lease: Lease): Micros | undefined;
-  /** Leases that it remembers. */
-  readonly size?: number;
-  /** The lease need not be remembered. */
-  forget(actor: ActorKey): void;
-  /**
-   * Takes note that an incarnation of a node was just read to have ended, and all before it. Returns for how long this node has known that.
-   * Leases of that length are over.
-   */
-  endedFor(node: NodeId, incarnation: number): Micros;
-}
-
-/** How holders and challengers count. */
-export interface LeaseParts {
-  readonly leaseTerm: LeaseTerm;
-  readonly leaseJudge: (clock: Clock, leasesMax?: number) => LeaseJudge;
-}
+/** When a term that began at `startMicros` ends. */
+export const termEnd = (startMicros: Micros, config: KelpieConfig): Micros =>
+  startMicros + config.leaseMicros - config.leaseGraceMicros - config.leaseSkewMicros;
 
 interface Observed {
   readonly token: number;
@@ -78,7 +48,8 @@ interface Observed {
 /** A remembered lease may be forgotten after this many lengths of a lease. Until then, a node that wants the actor can come back and take it. */
 export const KEPT_LEASES = 2;
 
-export class ObservingLeaseJudge implements LeaseJudge {
+/** Judges the leases of other nodes for all actors. */
+export class LeaseJudge {
   readonly #clock: Clock;
   readonly #max: number;
   /** In the order of their first reads. */
@@ -93,10 +64,15 @@ export class ObservingLeaseJudge implements LeaseJudge {
     this.#max = max;
   }
 
+  /** Leases that it remembers. */
   get size(): number {
     return this.#observed.size;
   }
 
+  /**
+   * Takes note of a lease that was just read. Returns how long it has been unchanged if that is long enough to take the actor over, else
+   * undefined.
+   */
   expired(actor: ActorKey, lease: Lease): Micros | undefined {
     const now = this.#clock.monotonicMicros();
     const observed = this.#observed.get(actor);
@@ -110,10 +86,15 @@ export class ObservingLeaseJudge implements LeaseJudge {
     return unchanged >= lease.micros ? unchanged : undefined;
   }
 
+  /** The lease need not be remembered. */
   forget(actor: ActorKey): void {
     this.#observed.delete(actor);
   }
 
+  /**
+   * Takes note that an incarnation of a node was just read to have ended, and all before it. Returns for how long this node has known that.
+   * Leases of that length are over.
+   */
   endedFor(node: NodeId, incarnation: number): Micros {
     const now = this.#clock.monotonicMicros();
     const known = this.#ended.get(node);

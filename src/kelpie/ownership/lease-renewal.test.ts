@@ -1,17 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import type { Micros } from '../../core/ports.js';
-import type { HeldClaim } from './claims.js';
 import { kelpieConfig } from '../settings/config.js';
 import { Deadlines } from '../primitives/deadlines.js';
 import { Emitter } from '../emitter.js';
 import { lab, labActor } from '../fixtures/lab.js';
 import { ActorKeys } from '../storage/keys.js';
-import { HeldLeases, type RenewalParts, type RenewLeases } from './lease-renewal.js';
+import { HeldLeases } from './lease-renewal.js';
 import { ACTORS_PER_TRANSACTION_MAX } from '../settings/limits.js';
-import { correctParts } from '../parts.js';
-import type { Runtime } from '../runtime.js';
+import type { NodeHooks, Runtime } from '../runtime.js';
 import { SECOND } from '../../core/time.js';
 import { REAL_CAPACITIES } from '../settings/capacities.js';
+import type { HeldClaim } from './held-claim.js';
 
 /** How long a node serves after a renewal that takes no time. */
 const TERM_MICROS: Micros = 25 * SECOND;
@@ -41,7 +40,7 @@ async function leasesShow(script: (context: Fixture) => Promise<void>, renewalTa
     script: async ({ platform, sleep }) => {
       const { clock } = platform;
       const begun = clock.monotonicMicros();
-      const renew: RenewLeases = async (_, claims) => {
+      const renew: NodeHooks['renew'] = async (_, claims) => {
         const startMicros = clock.monotonicMicros();
         renewals.push([startMicros - begun, claims.map(({ actor }) => actor.id).join(' ')]);
         await sleep(renewalTakes);
@@ -52,11 +51,11 @@ async function leasesShow(script: (context: Fixture) => Promise<void>, renewalTa
         platform,
         config: kelpieConfig(),
         capacities: REAL_CAPACITIES,
-        parts: { ...correctParts, renew },
+        hooks: { renew },
         deadlines: new Deadlines(clock),
         emitter: new Emitter(platform.tracer),
       };
-      const leases = new HeldLeases(runtime as unknown as Runtime<RenewalParts>);
+      const leases = new HeldLeases(runtime as unknown as Runtime);
       const grant = (id: string, leftMicros: Micros): void => {
         const actor = labActor(id);
         const untilMicros = clock.monotonicMicros() + leftMicros;
@@ -131,7 +130,7 @@ test('many leases are renewed in several transactions within the limit of each',
     nodes: 1,
     script: async ({ platform, sleep }) => {
       const config = kelpieConfig();
-      const renew: RenewLeases = async (_, claims) => {
+      const renew: NodeHooks['renew'] = async (_, claims) => {
         batches.push(claims.map(({ actor }) => actor.key));
         return claims.map(() => ({ kind: 'renewed' }));
       };
@@ -141,10 +140,10 @@ test('many leases are renewed in several transactions within the limit of each',
         config,
         capacities: REAL_CAPACITIES,
         emitter,
-        parts: { ...correctParts, renew },
+        hooks: { renew },
         deadlines: new Deadlines(platform.clock),
       };
-      const leases = new HeldLeases(runtime as unknown as Runtime<RenewalParts>);
+      const leases = new HeldLeases(runtime as unknown as Runtime);
       for (const name of names) {
         const actor = labActor(name.slice('lab:'.length));
         const untilMicros = platform.clock.monotonicMicros() + config.leaseMicros;

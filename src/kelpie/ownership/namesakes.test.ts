@@ -3,7 +3,6 @@ import { SECOND } from '../../core/time.js';
 import { simulateCluster } from '../fixtures/simulated-cluster.js';
 import { Membership } from '../membership/membership.js';
 import { KelpieNode } from '../node.js';
-import { correctParts } from '../parts.js';
 
 const FIRST = { id: 'first', isUsed: false };
 const OTHER = { id: 'other', isUsed: false };
@@ -15,7 +14,7 @@ async function replace(homes, script) {
     nodes: 1,
     micros: 60 * SECOND,
     serve(platform) {
-      const options = { parts: correctParts, actors: [], services: [new Membership()], home: homes[platform.node] };
+      const options = { actors: [], services: [new Membership()], home: homes[platform.node] };
       const node = new KelpieNode({ ...platform, node: 'n1' }, options);
       nodes[platform.node] ??= node;
       return node.run();

@@ -6,8 +6,8 @@ import type { LabStage } from '../fixtures/lab.js';
 import { fromUtf8 } from '../values/json.js';
 import { ActorKeys, registryKeys } from '../storage/keys.js';
 import { ACTORS_PER_TRANSACTION_MAX } from '../settings/limits.js';
-import { correctParts } from '../parts.js';
 import { leaseRecord, nodeRecord, placementRecord } from '../storage/records.js';
+import { sweepEarlierIncarnations } from './earlier-incarnations.js';
 
 const ok = (result: unknown): unknown => ({ kind: 'ok', result });
 
@@ -270,10 +270,10 @@ describe('the registry', () => {
   test('keeps the placements of the current incarnation during a slow sweep', async () => {
     const { result, eventLog } = await lab({
       nodes: 1,
-      parts: {
+      nodeHooks: {
         sweep: async (runtime) => {
           await runtime.platform.clock.sleep(2_000_000);
-          await correctParts.sweep(runtime);
+          await sweepEarlierIncarnations(runtime);
         },
       },
       script: async (stage) => {

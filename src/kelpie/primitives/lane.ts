@@ -1,10 +1,5 @@
-/** Runs tasks. The implementation decides how many run at once. */
-export interface TaskLane {
-  run<T>(task: () => Promise<T>): Promise<T>;
-}
-
 /** Runs tasks one at a time, in the order of their arrival. */
-export class Lane implements TaskLane {
+export class Lane {
   #tail: Promise<unknown> = Promise.resolve();
 
   /** Resolves or rejects with the task. The next task runs after either. */

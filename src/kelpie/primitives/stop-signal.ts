@@ -1,12 +1,5 @@
 /** Asks a node to stop. The request is kept, because it may come before the node waits for it. */
-export interface StopSignal {
-  raise(): void;
-  readonly raised: boolean;
-  /** Resolves once the signal is raised, at once if it was raised before. */
-  wait(): Promise<void>;
-}
-
-export class LatchedStopSignal implements StopSignal {
+export class StopSignal {
   #raised = false;
   readonly #waiters: (() => void)[] = [];
 
@@ -19,6 +12,7 @@ export class LatchedStopSignal implements StopSignal {
     for (const resolve of this.#waiters.splice(0)) resolve();
   }
 
+  /** Resolves once the signal is raised, at once if it was raised before. */
   wait(): Promise<void> {
     if (this.#raised) return Promise.resolve();
     return new Promise((resolve) => this.#waiters.push(resolve));

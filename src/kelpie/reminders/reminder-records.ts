@@ -8,7 +8,6 @@
  */
 import type { Bytes, KeyValue, Micros, ReadTransaction } from '../../core/ports.js';
 import type { DueReminder } from '../calls/call.js';
-import type { HeldClaim } from '../ownership/claims.js';
 import { KelpieError } from '../values/errors.js';
 import { type ActorKey, type ActorRef, parseActorKey, type RequestId, requestId } from '../values/ids.js';
 import { fromUtf8, utf8 } from '../values/json.js';
@@ -17,6 +16,7 @@ import { REMINDERS_PER_ACTOR_MAX } from '../settings/limits.js';
 import { decodeRecord, encodeRecord } from '../storage/sealed.js';
 import { readRange } from '../storage/store.js';
 import type { ClockRecord } from './reminder-clock.js';
+import type { HeldClaim } from '../ownership/held-claim.js';
 
 export interface StoredReminder {
   /** JSON text. */

@@ -8,9 +8,11 @@ import type { Json } from '../values/json.js';
 import { eventsOf, lab, labActor, type LabContext, type LabOperation, type LabOptions } from '../fixtures/lab.js';
 import { ActorKeys } from '../storage/keys.js';
 import { REMINDER_PAYLOAD_BYTES_MAX, REMINDERS_PER_ACTOR_MAX } from '../settings/limits.js';
-import { correctParts } from '../parts.js';
 import { Reminders } from './reminders.js';
 import { SECOND } from '../../core/time.js';
+import { ReminderClock } from './reminder-clock.js';
+import { Dispatcher } from '../calls/dispatcher.js';
+import { replace } from '../fixtures/replace.js';
 
 const ok = (result: unknown): unknown => ({ kind: 'ok', result });
 
@@ -254,14 +256,17 @@ describe('a reminder', () => {
   });
 
   test('fires once although it is delivered twice', async () => {
-    const { result, eventLog } = await remindedLab({
-      parts: {
-        callForReminder: async (access, call) => {
-          const answer = await correctParts.callForReminder(access, call);
-          await correctParts.callForReminder(access, call);
+    replace(
+      Dispatcher.prototype,
+      'dispatch',
+      (dispatch) =>
+        async function (call) {
+          const answer = await dispatch.call(this, call);
+          if (call.reminder !== undefined && call.hops === 0) await dispatch.call(this, call);
           return answer;
         },
-      },
+    );
+    const { result, eventLog } = await remindedLab({
       script: async ({ call, sleep }) => {
         await call('a', 'set', { name: 'once', afterMicros: 0, payload: 1 });
         await call('a', 'set', { name: 'often', afterMicros: 0, everyMicros: 3_600 * SECOND, payload: 2 });
@@ -475,8 +480,8 @@ test.each([
     await ctx.reminders.set('tick', { afterMicros: SECOND }).catch(caught);
     return ctx.state.list.push('planned');
   };
+  replace(ReminderClock.prototype, 'closeLatest', () => reminderTime);
   const { result } = await remindedLab({
-    parts: { reminderTime },
     operations: { plan },
     script: async ({ call }) => [await call('a', 'plan', null, { deadlineMicros: SECOND }), await call('a', 'notes')],
   });

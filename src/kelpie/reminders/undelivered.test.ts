@@ -5,7 +5,6 @@ import { KelpieClient } from '../calls/client.js';
 import { eventsOf } from '../fixtures/lab.js';
 import { simulateCluster } from '../fixtures/simulated-cluster.js';
 import { KelpieNode } from '../node.js';
-import { correctParts } from '../parts.js';
 import { actorRef } from '../values/ids.js';
 import { Reminders } from './reminders.js';
 
@@ -31,7 +30,7 @@ test.each([
   let actors = [alarm(2)];
   const { eventLog, counts } = await simulateCluster({
     nodes: 1,
-    serve: (platform) => new KelpieNode(platform, { parts: correctParts, actors, services: [new Reminders()] }).run(),
+    serve: (platform) => new KelpieNode(platform, { actors, services: [new Reminders()] }).run(),
     async script({ platform, world }) {
       await new KelpieClient(platform, { nodes: ['n1'] }).invoke(actorRef('alarm', 'a'), 'set', null);
       world.stop('n1');

@@ -1,6 +1,6 @@
 /**
  * A simulation of a user's actors makes every operation with an effect run once more before it ends, and compares the two runs. So it need not
- * wait for a crash at the right moment. A real node has no such part.
+ * wait for a crash at the right moment. A real node has no such hook.
  */
 import type { Json } from '../values/json.js';
 import type { JournalEntry, Place } from './journal-entries.js';

@@ -12,8 +12,6 @@ const EFFECTS_MAX = 50;
 const ERROR_LENGTH_MAX = 1_000;
 const ARGUMENT_LENGTH_MAX = 2_000;
 
-export type MaskingRuntime = Runtime<{ readonly withoutCredentials: (text: string) => string }>;
-
 export interface StalledRun {
   readonly actor: ActorKey;
   readonly entries: readonly JournalEntry[];
@@ -21,9 +19,9 @@ export interface StalledRun {
   readonly firing: UnfinishedRecord['firing'];
 }
 
-export function stallOf({ platform, parts }: MaskingRuntime, run: StalledRun, { code, message }: Stall['error']): Stall {
+export function stallOf({ platform, withoutCredentials }: Runtime, run: StalledRun, { code, message }: Stall['error']): Stall {
   const { actor, entries, payload, firing } = run;
-  const mask = (text: string): string => parts.withoutCredentials(withoutQuotedCredentials(text));
+  const mask = (text: string): string => withoutCredentials(withoutQuotedCredentials(text));
   const effectOf = ({ target, operation, result, shown = 'null', key }: JournalEntry): Effect => {
     // The input of a record is stored in a list.
     const argument = shownValue(target === actor && shown.endsWith(']') ? shown.slice(1, -1) : shown, mask);

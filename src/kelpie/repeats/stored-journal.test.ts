@@ -19,8 +19,8 @@ async function inNode(work) {
     services: () => [{ name: 'test', start: (access) => void (runtime = access.runtime) }],
     async script({ until }) {
       const journal = (duringSave = (): unknown => undefined) => {
-        const parts = { ...runtime.parts, fence: async () => void duringSave() };
-        return new StoredJournal({ ...runtime, parts }, { actor }, CALL);
+        const hooks = { fence: async () => void duringSave() };
+        return new StoredJournal({ ...runtime, hooks }, { actor }, CALL);
       };
       const load = (into = journal()) => transact(runtime.platform.database, (read) => into.load(read)).then(() => into);
       let ended;

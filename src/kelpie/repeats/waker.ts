@@ -12,15 +12,12 @@ import { inTransaction, readRange } from '../storage/store.js';
 import { KelpieError } from '../values/errors.js';
 import { fromUtf8 } from '../values/json.js';
 import { listFailing } from './failing-operations.js';
-import type { MaskingRuntime } from './stalls.js';
 import { actorIn, requestIn, unfinishedKeys } from './unfinished-records.js';
 
 /** Between two wakes for one operation. Its actor may be running it, or may have lost its node again. */
 const PAUSE = { min: 1_000_000, max: 10_000_000 } as const;
 /** All wakes together take at most this part of the calls that the node may have open. */
 const MAILBOX_PART = 4;
-
-type Access = NodeAccess<MaskingRuntime['parts']>;
 
 interface Seen {
   wakes: number;
@@ -38,7 +35,7 @@ export class Waker {
   #open = 0;
 
   /** Looks at the next page of records. Errors: `store-unavailable`. */
-  async look(access: Access): Promise<void> {
+  async look(access: NodeAccess): Promise<void> {
     const { runtime } = access;
     const { begin, end } = unfinishedKeys.all;
     const room = Math.min(runtime.capacities.deliveries, Math.ceil(runtime.config.mailbox / MAILBOX_PART) - this.#open);
@@ -60,7 +57,7 @@ export class Waker {
     this.#seen = new Map();
   }
 
-  async #wake(access: Access, key: Bytes, seen: Seen): Promise<void> {
+  async #wake(access: NodeAccess, key: Bytes, seen: Seen): Promise<void> {
     const { emitter, platform } = access.runtime;
     seen.nextMicros = Number.POSITIVE_INFINITY;
     this.#open += 1;
@@ -71,7 +68,7 @@ export class Waker {
 }
 
 /** Errors: `invalid-argument` for a damaged key, and those of `listFailing`. */
-async function wake({ runtime, dispatcher }: Access, key: Bytes, seen: Seen): Promise<void> {
+async function wake({ runtime, dispatcher }: NodeAccess, key: Bytes, seen: Seen): Promise<void> {
   const { emitter, platform } = runtime;
   const actor = actorIn(key);
   const request = requestIn(key);

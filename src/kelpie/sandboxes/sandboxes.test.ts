@@ -8,7 +8,6 @@ import { simulateCluster, type Stage } from '../fixtures/simulated-cluster.js';
 import { parseActorKey } from '../values/ids.js';
 import { ActorKeys } from '../storage/keys.js';
 import { KelpieNode } from '../node.js';
-import { correctParts } from '../parts.js';
 import { type CommandOutcome, type RunCommand, sandboxRef } from './commands.js';
 import { SandboxNode } from './sandbox-node.js';
 import { sandboxOptions } from './sandbox-options.js';
@@ -25,10 +24,10 @@ const cluster = <T>(
     nodes: 2,
     micros: 400 * SECOND,
     serve(platform) {
-      const agents = new AgentNode(platform, correctParts, { sweepMicros: 2 * SECOND });
+      const agents = new AgentNode(platform, { sweepMicros: 2 * SECOND });
       const sandboxes = pool === null ? [] : [new SandboxNode(pool)];
       const actors = [...agents.actors, ...sandboxes.flatMap((one) => one.actors)];
-      return new KelpieNode(platform, { parts: correctParts, actors, services: [agents, ...sandboxes] }).run();
+      return new KelpieNode(platform, { actors, services: [agents, ...sandboxes] }).run();
     },
     script(stage) {
       const { platform } = stage;

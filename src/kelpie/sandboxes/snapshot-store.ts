@@ -6,9 +6,8 @@ import type { ActorKey } from '../values/ids.js';
 import { ActorKeys } from '../storage/keys.js';
 import { KV_VALUE_BYTES_MAX } from '../settings/limits.js';
 import type { Runtime } from '../runtime.js';
-import { parseStored, type ReadParts, readSealed } from '../storage/sealed.js';
+import { parseStored, readSealed } from '../storage/sealed.js';
 import { inTransaction } from '../storage/store.js';
-import type { SandboxParts } from './sandbox-parts.js';
 import { acceptHeader, checkBytes, damaged, type SnapshotHeader, type SnapshotTarget } from './snapshot.js';
 
 const PIECE_BYTES = Math.floor(KV_VALUE_BYTES_MAX / 2) - 100;
@@ -24,12 +23,7 @@ export async function writeSnapshot(kv: ActorKv, bytes: Bytes, before: SnapshotH
 }
 
 /** Errors: `corrupted`, and those of `kv`. */
-export async function readSnapshot(
-  actor: string,
-  kv: { get(key: string): Promise<unknown> },
-  header: SnapshotHeader,
-  parts: SandboxParts,
-): Promise<Bytes> {
+export async function readSnapshot(actor: string, kv: { get(key: string): Promise<unknown> }, header: SnapshotHeader): Promise<Bytes> {
   const found: Bytes[] = [];
   for (let i = 0; i < pieces(header.bytes); i++) {
     const text = await kv.get(piece(i));
@@ -38,7 +32,7 @@ export async function readSnapshot(
     found.push(hexToBytes(text));
   }
   const bytes = concatBytes(...found);
-  checkBytes(actor, { header, bytes }, parts);
+  checkBytes(actor, { header, bytes });
   return bytes;
 }
 
@@ -46,21 +40,17 @@ export async function readSnapshot(
  * Checks the committed snapshot of an actor that another node holds. That node may commit meanwhile, so one transaction reads header and bytes.
  * Errors: `corrupted`, `store-unavailable`, and the code of the target.
  */
-export async function checkStoredSnapshot(
-  runtime: Runtime<SandboxParts & ReadParts>,
-  actor: ActorKey,
-  target: SnapshotTarget,
-): Promise<void> {
+export async function checkStoredSnapshot(runtime: Runtime, actor: ActorKey, target: SnapshotTarget): Promise<void> {
   const keys = new ActorKeys(actor);
   const name = `snapshot of ${actor}`;
   await inTransaction(runtime, `check of the ${name}`, async (transaction) => {
     const read = async (key: Bytes, chunks: Bytes): Promise<unknown> => {
-      const found = await readSealed(transaction, runtime.parts.readValue, key, () => chunks, name);
+      const found = await readSealed(transaction, key, () => chunks, name);
       return found === undefined ? undefined : parseStored(found.value, name);
     };
     const state = await read(keys.state, keys.stateChunks);
     if (state === undefined || state === null) return;
     const kv = { get: (key: string) => read(keys.kvKey(key), keys.kvChunksOf(key)) };
-    await readSnapshot(actor, kv, acceptHeader(actor, state, target), runtime.parts);
+    await readSnapshot(actor, kv, acceptHeader(actor, state, target));
   });
 }

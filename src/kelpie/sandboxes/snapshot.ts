@@ -2,10 +2,11 @@
  * Snapshots: the files of a sandbox with a header that says what they are. A node takes only what it can run. Whatever does not fit is refused with
  * its name and the reason.
  */
+import { sha256 as sha256Of } from '@noble/hashes/sha2.js';
+import { bytesToHex } from '@noble/hashes/utils.js';
 import type { Bytes, NodeId, SandboxHost } from '../../core/ports.js';
 import { KelpieError, type KelpieErrorCode } from '../values/errors.js';
 import type { Json } from '../values/json.js';
-import type { SandboxParts } from './sandbox-parts.js';
 
 /** They are stored in hexadecimal, and one transaction writes all of them. */
 export const SNAPSHOT_BYTES_MAX = 4_000_000;
@@ -101,8 +102,11 @@ export function acceptHeader(actor: string, value: unknown, target: SnapshotTarg
   return header;
 }
 
+/** Whether the bytes have this SHA-256. */
+export const isIntact = (bytes: Bytes, digest: string): boolean => bytesToHex(sha256Of(bytes)) === digest;
+
 /** Errors: `corrupted` unless the bytes are those that the header describes. */
-export function checkBytes(actor: string, { header, bytes }: Snapshot, { isIntact }: SandboxParts): void {
+export function checkBytes(actor: string, { header, bytes }: Snapshot): void {
   if (bytes.length < header.bytes) throw damaged(actor, `it is cut off after ${bytes.length} of ${header.bytes} bytes`);
   if (bytes.length > header.bytes || !isIntact(bytes, header.sha256))
     throw damaged(actor, `its bytes do not have the SHA-256 ${header.sha256}`);

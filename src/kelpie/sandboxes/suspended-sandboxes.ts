@@ -11,7 +11,6 @@ import { KelpieError } from '../values/errors.js';
 import { fromUtf8, utf8 } from '../values/json.js';
 import type { Runtime } from '../runtime.js';
 import type { SandboxOptions } from './sandbox-options.js';
-import type { SandboxParts } from './sandbox-parts.js';
 import { acceptHeader, checkBytes, damaged, type Snapshot } from './snapshot.js';
 import { within } from './within.js';
 
@@ -36,7 +35,7 @@ interface SnapshotFile {
 }
 
 export class SuspendedSandboxes {
-  readonly #runtime: Runtime<SandboxParts>;
+  readonly #runtime: Runtime;
   readonly #bytesMax: number;
   readonly #byOwner = new Map<string, SnapshotFile>();
   /** Includes files that are being written or removed, so that a stalled disk holds a bounded amount of memory. */
@@ -46,7 +45,7 @@ export class SuspendedSandboxes {
   #mayHaveOrphans = true;
   #hasListed = false;
 
-  constructor(runtime: Runtime<SandboxParts>, { suspendedBytesMax }: SandboxOptions) {
+  constructor(runtime: Runtime, { suspendedBytesMax }: SandboxOptions) {
     this.#runtime = runtime;
     this.#bytesMax = suspendedBytesMax;
   }
@@ -175,13 +174,13 @@ export class SuspendedSandboxes {
   }
 
   #decode(actor: string, content: Bytes, sha256: string, host: SandboxHost): Bytes {
-    const { node, parts } = this.#runtime;
+    const { node } = this.#runtime;
     const end = content.indexOf(NEWLINE);
     if (end < 0) throw damaged(actor, 'it is cut off in its header');
     const header = acceptHeader(actor, parseHeader(actor, content.subarray(0, end)), { host, node, code: 'invalid-argument' });
     const bytes = content.subarray(end + 1);
     // The committed digest decides: a disk may return a whole snapshot of another actor, with its header.
-    checkBytes(actor, { header: { ...header, sha256 }, bytes }, parts);
+    checkBytes(actor, { header: { ...header, sha256 }, bytes });
     return bytes;
   }
 }

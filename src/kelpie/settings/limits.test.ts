@@ -12,7 +12,6 @@ import { registryKeys } from '../storage/keys.js';
 import * as limits from './limits.js';
 import { registerNode } from '../ownership/node-registration.js';
 import { KelpieNode } from '../node.js';
-import { correctParts } from '../parts.js';
 import { SilenceJudge } from '../ownership/presence.js';
 import { nodeRecord } from '../storage/records.js';
 import type { Runtime } from '../runtime.js';
@@ -113,7 +112,7 @@ describe('a setting', () => {
     const typed = (platform: Platform, ...types: readonly Omit<ActorType, 'create'>[]): string => {
       try {
         const actors = types.map((type) => ({ ...type, create: () => ({}) as never }));
-        return `accepted ${new KelpieNode(platform, { parts: correctParts, actors }).phase}`;
+        return `accepted ${new KelpieNode(platform, { actors }).phase}`;
       } catch (error) {
         const { code, message } = KelpieError.from(error);
         return `${code}: ${message}`;
@@ -244,7 +243,6 @@ test('the registry accepts nodes up to its limit, and known nodes beyond it', as
         const runtime = {
           platform,
           config: kelpieConfig(),
-          parts: correctParts,
           capacities: REAL_CAPACITIES,
           node,
           incarnation: 0,

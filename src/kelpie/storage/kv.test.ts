@@ -210,7 +210,7 @@ describe('the key-value space', () => {
 
 test('a read that the database fails decides the run, even after a rejected write', async () => {
   const platform = { clock: { monotonicMicros: () => 0 }, database: { transaction: () => ({}) } };
-  const view = new StoreView({ platform, config: { storeMicros: 1 }, parts: {}, inputScope: { run: (_, work) => work() } });
+  const view = new StoreView({ platform, config: { storeMicros: 1 }, inputScope: { run: (_, work) => work() } });
   view.failure = new KelpieError('too-large', 'a rejected write');
   const tooOld = new DatabaseError(databaseErrorCode.transactionTooOld, 'too old');
   await expect(view.read(() => Promise.reject(tooOld))).rejects.toMatchObject({ code: 'transaction-conflict' });

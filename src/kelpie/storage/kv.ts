@@ -7,15 +7,15 @@ import type { ActorKv, KvEntry, ListOptions } from '../actor/actor.js';
 import { givenToCode } from '../actor/context-errors.js';
 import { batchSize } from '../buggify.js';
 import type { KelpieEvent } from '../events/kelpie-events.js';
-import type { HeldClaim } from '../ownership/claims.js';
 import { asRefusal, KelpieError, checkCallOptions } from '../values/errors.js';
 import { checkTextBytes, type Json, utf8 } from '../values/json.js';
 import { fromStoredText, toStoredText } from '../values/stored-values.js';
 import { nextKey, span } from './keys.js';
 import { KV_KEY_BYTES_MAX, KV_VALUE_BYTES_MAX } from '../settings/limits.js';
 import type { Runtime } from '../runtime.js';
-import { chunkKey, parseStored, type ReadParts, type ReadValue, readSealed, type Sealed, seal, storedChecksum, unseal } from './sealed.js';
+import { chunkKey, parseStored, readSealed, type Sealed, seal, storedChecksum, unseal } from './sealed.js';
 import { newTransaction } from './store.js';
+import type { HeldClaim } from '../ownership/held-claim.js';
 
 /** Keys that an invocation wrote; null deletes a key. `cleared`: all stored keys are deleted first. */
 export interface WriteSet {
@@ -34,7 +34,7 @@ export const NO_WRITES: WriteSet = { cleared: false, entries: new Map(), bytes: 
  * holder of the claim writes the actor's keys, and it runs one invocation at a time.
  */
 export class StoreView {
-  readonly #runtime: Runtime<ReadParts>;
+  readonly #runtime: Runtime;
   #transaction: Transaction | undefined;
   #begunMicros: Micros = 0;
   #replaced = false;
@@ -47,7 +47,7 @@ export class StoreView {
   /** Number of keys read from the database. */
   reads = 0;
 
-  constructor(runtime: Runtime<ReadParts>) {
+  constructor(runtime: Runtime) {
     this.#runtime = runtime;
   }
 
@@ -76,10 +76,10 @@ export class StoreView {
   }
 
   /** Runs a read. Errors: `transaction-conflict`, `store-unavailable`, and those of the read itself. */
-  async read<T>(read: (transaction: Transaction, readValue: ReadValue) => Promise<T>): Promise<T> {
+  async read<T>(read: (transaction: Transaction) => Promise<T>): Promise<T> {
     this.#openReads += 1;
     try {
-      return await this.#runtime.inputScope.run(undefined, () => read(this.transaction, this.#runtime.parts.readValue));
+      return await this.#runtime.inputScope.run(undefined, () => read(this.transaction));
     } catch (error) {
       // A failed read makes the code run again, even after a rejected write. What the code makes of this error is not its response.
       if (error instanceof DatabaseError && !(this.failure instanceof DatabaseError)) this.failure = error;
@@ -107,21 +107,10 @@ function readError(error: unknown): unknown {
   return new KelpieError(tooOld ? 'transaction-conflict' : 'store-unavailable', `read failed: ${error.message}`, { cause: error });
 }
 
-/** The key-value space as the runtime uses it. */
-export interface InvocationKv extends ActorKv {
-  /** Everything written so far. */
-  writes(): WriteSet;
-}
-
 /** Throws once the invocation has ended, and for a change that the running code may not make. */
 type Check = (change?: string) => void;
 
 const CHANGES_KV = 'changes kv';
-
-/** Makes the key-value space of one invocation. */
-export type MakeKv = (runtime: Runtime<ReadParts>, held: HeldClaim, view: StoreView, check: Check) => InvocationKv;
-
-export const makeBufferedKv: MakeKv = (runtime, held, view, check) => new BufferedKv(runtime, held, view, check);
 
 /** Compares two texts by their UTF-8 bytes. Their UTF-16 order differs where one has a surrogate. */
 export function compareUtf8(a: string, b: string): number {
@@ -167,7 +156,8 @@ interface Found {
   readonly value: Json | undefined;
 }
 
-class BufferedKv implements InvocationKv {
+/** The key-value space as the runtime uses it. */
+export class InvocationKv implements ActorKv {
   readonly #runtime: Runtime;
   readonly #held: HeldClaim;
   readonly #view: StoreView;
@@ -260,6 +250,7 @@ class BufferedKv implements InvocationKv {
     });
   }
 
+  /** Everything written so far. */
   writes(): WriteSet {
     this.#runtime.emitter.assert(
       this.#bytes ===
@@ -302,9 +293,7 @@ class BufferedKv implements InvocationKv {
     const { keys } = this.#held;
     const name = kvName(this.#held, key);
     this.#view.reads += 1;
-    const found = await this.#view.read((transaction, read) =>
-      readSealed(transaction, read, keys.kvKey(key), () => keys.kvChunksOf(key), name),
-    );
+    const found = await this.#view.read((transaction) => readSealed(transaction, keys.kvKey(key), () => keys.kvChunksOf(key), name));
     this.#check();
     this.#emitRead(key, found?.checksum ?? null);
     return found === undefined ? undefined : (parseStored(found.value, name) as Json);
@@ -404,8 +393,8 @@ class BufferedKv implements InvocationKv {
   async #unseal(key: string, stored: Bytes): Promise<Json> {
     const { keys } = this.#held;
     const name = kvName(this.#held, key);
-    const value = await this.#view.read((transaction, read) =>
-      unseal(stored, name, (index) => read(transaction, chunkKey(keys.kvChunksOf(key), index))),
+    const value = await this.#view.read((transaction) =>
+      unseal(stored, name, (index) => transaction.get(chunkKey(keys.kvChunksOf(key), index))),
     );
     this.#check();
     this.#emitRead(key, storedChecksum(stored, name));

@@ -6,6 +6,8 @@ import { utf8 } from '../values/json.js';
 import { span } from './keys.js';
 import { CHUNK_BYTES } from '../settings/limits.js';
 import { readRange } from './store.js';
+import * as sealed from './sealed.js';
+import { replace } from '../fixtures/replace.js';
 
 const LONG = 'x'.repeat(2 * CHUNK_BYTES);
 const longState = (ctx) => void ctx.state.list.push(LONG);
@@ -40,9 +42,15 @@ test.each(['read', 'readAndThrow'])(
   'the call %s leaves no open transaction, which would hold a snapshot of the store',
   async (operation) => {
     let used: Transaction;
+    replace(
+      sealed,
+      'readSealed',
+      (readSealed) =>
+        (transaction, ...rest) =>
+          readSealed((used = transaction), ...rest),
+    );
     const { result } = await lab({
       nodes: 1,
-      parts: { readValue: (transaction, key) => (used = transaction).get(key) },
       operations: { readAndThrow: (ctx, key) => ctx.kv.get(key).then(() => Promise.reject(new Error('no'))) },
       async script({ call }) {
         await call('a', operation, 'key');

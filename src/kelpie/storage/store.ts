@@ -6,14 +6,21 @@ import {
   type Bytes,
   DatabaseError,
   databaseErrorCode,
-  type KeyValue,
   keySelector,
+  type KeyValue,
+  type Platform,
   type ReadTransaction,
   type Transaction,
 } from '../../core/ports.js';
 import { KelpieError } from '../values/errors.js';
-import type { Runtime } from '../runtime.js';
 import { RESERVE_SHARE } from './reserve.js';
+import type { KelpieConfig } from '../settings/config.js';
+
+/** What a transaction uses of the runtime. */
+interface StoreAccess {
+  readonly platform: Platform;
+  readonly config: KelpieConfig;
+}
 
 /** The result of the body, and the version of the commit; -1 when nothing was written. */
 export interface Committed<T> {
@@ -27,7 +34,7 @@ export interface Committed<T> {
  * applied), and those of the body.
  */
 export async function inTransaction<T>(
-  runtime: Pick<Runtime, 'platform' | 'config'>,
+  runtime: StoreAccess,
   what: string,
   body: (transaction: Transaction) => Promise<T>,
 ): Promise<Committed<T>> {
@@ -50,7 +57,7 @@ export async function inTransaction<T>(
 }
 
 /** Errors: `store-unavailable` if the database is closed, which a node sees whose stop has exceeded its time limit. */
-export function newTransaction({ platform, config }: Pick<Runtime, 'platform' | 'config'>, what: string): Transaction {
+export function newTransaction({ platform, config }: StoreAccess, what: string): Transaction {
   try {
     return platform.database.transaction({ timeoutMicros: config.storeMicros });
   } catch (error) {

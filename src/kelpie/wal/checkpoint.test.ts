@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import type { Disk } from '../../core/ports.js';
 import type { CrashBehaviour } from '../../core/seams.js';
-import { type Checkpoint, type CheckpointParts, CheckpointStore, correctCheckpointParts } from './checkpoint.js';
+import { type Checkpoint, CheckpointStore } from './checkpoint.js';
 import { failure } from '../fixtures/failure.js';
 import { Machine } from '../fixtures/machine.js';
+import { edited } from '../fixtures/replace.js';
 
 class World extends Machine {
   constructor(seed = 1) {
@@ -11,9 +12,9 @@ class World extends Machine {
   }
 
   /** Runs a program as the next process, after which the machine crashes. Returns the number of its steps. */
-  async boot(program: (store: (parts?: CheckpointParts) => CheckpointStore, disk: Disk) => Promise<void>): Promise<number> {
+  async boot(program: (store: (Store?: typeof CheckpointStore) => CheckpointStore, disk: Disk) => Promise<void>): Promise<number> {
     const { process } = await this.run(
-      ({ disk, tracer }) => program((parts) => new CheckpointStore(disk, tracer, { keep: 2 }, parts), disk),
+      ({ disk, tracer }) => program((Store = CheckpointStore) => new Store(disk, tracer, { keep: 2 }), disk),
       'machine',
     );
     return process.steps;
@@ -24,6 +25,15 @@ const checkpoint = (sequence: number): Checkpoint => ({
   sequence,
   state: JSON.stringify({ upTo: sequence, padding: 'x'.repeat(sequence * 700) }),
 });
+
+/** The store with another text in place of one in its source. */
+async function storeWith(original: string, replacement: string): Promise<typeof CheckpointStore> {
+  const file = 'wal/checkpoint.ts';
+  return (await edited<{ CheckpointStore: typeof CheckpointStore }>(file, { file, original, replacement })).CheckpointStore;
+}
+
+const RENAME = 'await disk.rename(draft, path);';
+const DURABLE_RENAME = `${RENAME}\n  await disk.syncDirectory(directory);`;
 
 describe('checkpoints', () => {
   it('start empty, restore the newest one and keep the configured number', async () => {
@@ -43,11 +53,9 @@ describe('checkpoints', () => {
     const world = new World();
     world.disk.setCrashBehaviour('lose-names');
     await world.boot((store) => store().save(checkpoint(1)));
-    const diesAfterRename: CheckpointParts = {
-      // It syncs another directory, which leaves the same state behind.
-      publish: (disk, _directory, path, bytes) => correctCheckpointParts.publish(disk, '.', path, bytes),
-    };
-    await world.run(({ disk, tracer }) => new CheckpointStore(disk, tracer, {}, diesAfterRename).save(checkpoint(2)), 'process');
+    // It syncs another directory, which leaves the same state behind.
+    const DiesAfterRename = await storeWith(DURABLE_RENAME, `${RENAME} await disk.syncDirectory('.');`);
+    await world.run(({ disk, tracer }) => new DiesAfterRename(disk, tracer).save(checkpoint(2)), 'process');
     // The machine crashes after each boot.
     await world.boot(async (store) => expect(await store().restore()).toEqual(checkpoint(2)));
     await world.boot(async (store) => expect(await store().restore()).toEqual(checkpoint(2)));
@@ -92,13 +100,13 @@ describe('checkpoints', () => {
   });
 });
 
-async function sweep(parts: CheckpointParts): Promise<{ readonly cases: number; readonly broken: Set<string> }> {
+async function sweep(Store: typeof CheckpointStore): Promise<{ readonly cases: number; readonly broken: Set<string> }> {
   const broken = new Set<string>();
   const behaviours: readonly CrashBehaviour[] = ['mixed', 'lose', 'keep', 'tear', 'reorder', 'lose-names'];
   let cases = 0;
   const run = async (world: World, saved: { newest: number }): Promise<number> =>
     world.boot(async (store) => {
-      const checkpoints = store(parts);
+      const checkpoints = store(Store);
       for (const sequence of [1, 2, 3, 4]) {
         await checkpoints.save(checkpoint(sequence));
         saved.newest = sequence;
@@ -116,7 +124,7 @@ async function sweep(parts: CheckpointParts): Promise<{ readonly cases: number; 
         world.crashAtStep = undefined;
         await world
           .boot(async (store) => {
-            const restored = await store(parts).restore();
+            const restored = await store(Store).restore();
             if ((restored?.sequence ?? 0) < saved.newest) broken.add('acknowledged and lost');
             if (restored !== undefined && restored.state !== checkpoint(restored.sequence).state) broken.add('state of another sequence');
           })
@@ -130,34 +138,29 @@ async function sweep(parts: CheckpointParts): Promise<{ readonly cases: number; 
 
 describe('crash sweep: the process dies at every step of saving four checkpoints', () => {
   it('loses no acknowledged checkpoint and restores no torn one', { tags: 'slow', timeout: 60_000 }, async () => {
-    const { cases, broken } = await sweep(correctCheckpointParts);
+    const { cases, broken } = await sweep(CheckpointStore);
     expect([...broken]).toEqual([]);
     expect(cases).toBeGreaterThan(2_000);
   });
 
   it('detects a checkpoint that is named before it is complete', { tags: 'slow', timeout: 60_000 }, async () => {
-    const { broken } = await sweep({
-      async publish(disk, directory, path, bytes) {
-        const file = await disk.open(path, 'write');
-        await file.write(0, bytes);
+    const { broken } = await sweep(
+      await storeWith(
+        'const draft =',
+        `
+        const named = await disk.open(path, 'write');
+        await named.write(0, bytes);
         await disk.syncDirectory(directory);
-        await file.sync();
-        await file.close();
-      },
-    });
+        await named.sync();
+        return named.close();
+        const draft =`,
+      ),
+    );
     expect([...broken]).toContain('a torn one is visible');
   });
 
   it('detects a name that is not durable', { tags: 'slow', timeout: 60_000 }, async () => {
-    const { broken } = await sweep({
-      async publish(disk, _, path, bytes) {
-        const file = await disk.open(`${path}.draft`, 'write');
-        await file.write(0, bytes);
-        await file.sync();
-        await file.close();
-        await disk.rename(`${path}.draft`, path);
-      },
-    });
+    const { broken } = await sweep(await storeWith(DURABLE_RENAME, RENAME));
     expect([...broken]).toContain('acknowledged and lost');
   });
 });

@@ -7,7 +7,11 @@ import { KelpieError } from '../values/errors.js';
 import { failure } from '../fixtures/failure.js';
 import { echo, request, World } from '../fixtures/wal-world.js';
 import { encodeBatch, segmentName } from './segment-format.js';
-import { correctWalParts, type Apply, Wal, type WalEntry, type WalOptions, type WalParts } from './wal.js';
+import { type Apply, Wal, type WalEntry, type WalOptions } from './wal.js';
+import type { Edit } from '../../core/known-bug.js';
+import { find } from '../../../runner/cases/catalogue.js';
+import { bugs } from '../../../scenarios/bugs/index.js';
+import { edited } from '../fixtures/replace.js';
 
 describe('write-ahead log', () => {
   it('accepts no operation after `close`, and writes nothing more', async () => {
@@ -724,14 +728,14 @@ class History {
   /** Id of the operation that cannot be applied. */
   accepted: number | undefined;
   readonly #world: World;
-  readonly #parts: WalParts;
+  readonly #Log: typeof Wal;
   readonly #workload: Workload;
   readonly #broken: Set<string>;
 
-  constructor(seed: number, behaviour: CrashBehaviour, parts: WalParts, workload: Workload, broken: Set<string>) {
+  constructor(seed: number, behaviour: CrashBehaviour, Log: typeof Wal, workload: Workload, broken: Set<string>) {
     this.#world = new World(seed);
     this.#world.disk.setCrashBehaviour(behaviour);
-    this.#parts = parts;
+    this.#Log = Log;
     this.#workload = workload;
     this.#broken = broken;
   }
@@ -740,7 +744,7 @@ class History {
   async life(round: number, { of, atStep }: Death): Promise<number> {
     this.#world.crashAtStep = atStep;
     const { process } = await this.#world.boot(async ({ open }) => {
-      const wal = await open({ segmentBytes: 600, ...this.#workload.options }, this.#parts);
+      const wal = await open({ segmentBytes: 600, ...this.#workload.options }, this.#Log);
       await wal.replay((entry) => this.#apply(entry)).catch(retriable);
       await this.#workload.run(wal, (key) => this.#one(wal, key), round);
     }, of);
@@ -752,7 +756,7 @@ class History {
   async readBack(): Promise<void> {
     const { effects } = this;
     await this.#world.boot(async ({ open }) => {
-      const wal = await open(this.#workload.options, this.#parts);
+      const wal = await open(this.#workload.options, this.#Log);
       const pending = wal.pending();
       if (this.accepted !== undefined && !pending.some(({ id }) => id === this.accepted))
         this.#broken.add('accepted, never done, and lost');
@@ -815,7 +819,7 @@ interface SweepOptions {
 
 /** Violated guarantees that a sweep found. */
 async function sweep(
-  parts: WalParts,
+  Log: typeof Wal,
   { behaviours, seeds, workload = asking, of = ['machine', 'machine'], second = 'same' }: SweepOptions,
 ): Promise<{ readonly cases: number; readonly broken: Set<string> }> {
   const broken = new Set<string>();
@@ -825,7 +829,7 @@ async function sweep(
       /** Runs processes that end in these ways, and reads back. Returns the number of steps of the last one. */
       const lives = async (deaths: readonly Death[]): Promise<number> => {
         cases++;
-        return livesOf(new History(seed, behaviour, parts, workload, broken), deaths, broken);
+        return livesOf(new History(seed, behaviour, Log, workload, broken), deaths, broken);
       };
       const steps = await lives([{ of: of[0] }]);
       for (let atStep = 0; atStep < steps; atStep++) {
@@ -853,12 +857,15 @@ async function livesOf(history: History, deaths: readonly Death[], broken: Set<s
   return steps;
 }
 
+const editsOfBug = (id: string): readonly Edit[] => find('bug', bugs, id).edits;
+const logWith = async (...edits: readonly Edit[]): Promise<typeof Wal> => (await edited<{ Wal: typeof Wal }>('wal/wal.ts', ...edits)).Wal;
+
 describe('crash sweep: the process dies at every step of a small workload, twice', () => {
   const ALL: readonly CrashBehaviour[] = ['mixed', 'lose', 'keep', 'tear', 'reorder', 'lose-names'];
   it('violates no guarantee in thousands of cases', async () => {
-    const { cases, broken } = await sweep(correctWalParts, { behaviours: ALL, seeds: scaled(40) });
-    const tidied = await sweep(correctWalParts, { behaviours: ALL, seeds: scaled(12), workload: tidying });
-    const filled = await sweep(correctWalParts, { behaviours: ALL, seeds: scaled(6), workload: filling });
+    const { cases, broken } = await sweep(Wal, { behaviours: ALL, seeds: scaled(40) });
+    const tidied = await sweep(Wal, { behaviours: ALL, seeds: scaled(12), workload: tidying });
+    const filled = await sweep(Wal, { behaviours: ALL, seeds: scaled(6), workload: filling });
     expect([...broken, ...tidied.broken, ...filled.broken]).toEqual([]);
     expect(cases).toBeGreaterThan(scaled(5_000));
     expect(tidied.cases).toBeGreaterThan(scaled(2_000));
@@ -873,8 +880,8 @@ describe('crash sweep: the process dies at every step of a small workload, twice
       timeout: 120_000,
     }, async () => {
       const behaviours = ALL.slice(0, scaled(ALL.length));
-      const anywhere = await sweep(correctWalParts, { behaviours, seeds: 1, workload, of, second: 'every' });
-      const afterwards = await sweep(correctWalParts, { behaviours: ALL, seeds: scaled(10), workload, of, second: 'end' });
+      const anywhere = await sweep(Wal, { behaviours, seeds: 1, workload, of, second: 'every' });
+      const afterwards = await sweep(Wal, { behaviours: ALL, seeds: scaled(10), workload, of, second: 'end' });
       expect([...anywhere.broken, ...afterwards.broken]).toEqual([]);
       expect(anywhere.cases).toBeGreaterThan(scaled(5_000));
       expect(afterwards.cases).toBeGreaterThan(scaled(1_500));
@@ -882,37 +889,29 @@ describe('crash sweep: the process dies at every step of a small workload, twice
   }
 
   it('detects a log that does not sync', async () => {
-    const { broken } = await sweep({ ...correctWalParts, makeDurable: async () => {} }, { behaviours: ['lose', 'mixed'], seeds: 1 });
+    const { broken } = await sweep(await logWith(...editsOfBug('wal-no-fsync')), { behaviours: ['lose', 'mixed'], seeds: 1 });
     expect([...broken]).toContain('acknowledged and lost');
   }, 60_000);
 
   it('detects ids that start again after a crash', async () => {
-    const { broken } = await sweep({ ...correctWalParts, firstId: () => 1 }, { behaviours: ['keep'], seeds: 1 });
+    const { broken } = await sweep(await logWith(...editsOfBug('wal-reused-id')), { behaviours: ['keep'], seeds: 1 });
     expect(broken.size).toBeGreaterThan(0);
   }, 60_000);
 
   it('detects a replay that does nothing', async () => {
-    const { broken } = await sweep({ ...correctWalParts, replay: async () => {} }, { behaviours: ['keep'], seeds: 1 });
+    const { broken } = await sweep(await logWith(...editsOfBug('wal-no-replay')), { behaviours: ['keep'], seeds: 1 });
     expect([...broken]).toContain('pending after replay');
   }, 60_000);
 
   it('detects a look-up that is not atomic with its append', async () => {
-    const findOrAppend: WalParts['findOrAppend'] = async (log, wanted) => {
-      const existing = log.find(wanted.key);
-      await Promise.resolve();
-      return existing === undefined ? { entry: await log.append(wanted), existing: false } : { entry: existing, existing: true };
-    };
-    const { broken } = await sweep({ ...correctWalParts, findOrAppend }, { behaviours: ['keep'], seeds: 1 });
+    const original = 'const known = this.find(request.key);';
+    const Log = await logWith({ file: 'wal/wal.ts', original, replacement: `${original} await undefined;` });
+    const { broken } = await sweep(Log, { behaviours: ['keep'], seeds: 1 });
     expect([...broken]).toContain('applied twice under two ids');
   }, 60_000);
 
   it('detects an operation that is marked complete before it is applied', async () => {
-    const perform: WalParts['perform'] = async (log, entry, apply) => {
-      const ended = await log.end(entry, 'complete', JSON.stringify(`did ${entry.payload}`));
-      await apply(entry);
-      return ended;
-    };
-    const { broken } = await sweep({ ...correctWalParts, perform }, { behaviours: ['keep'], seeds: 1 });
+    const { broken } = await sweep(await logWith(...editsOfBug('wal-premature-complete')), { behaviours: ['keep'], seeds: 1 });
     expect([...broken]).toContain('acknowledged and not applied');
   }, 60_000);
 });

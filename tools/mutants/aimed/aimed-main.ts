@@ -1,7 +1,7 @@
 /** `npm run check -- invariants [INVARIANT...]`: prints which checks find each aimed mutant. Exits with 1 unless its invariant alone finds it in some run. */
 import { AIMED_MUTANTS } from './aimed-mutants.js';
-import type * as Mutated from './fired-checks.js';
-import { mutated } from './mutated-runtime.js';
+import { editsOf } from './defect.js';
+import { firedChecks } from './fired-checks.js';
 
 const RUNS_MIN = 24;
 const RUNS_MAX = 120;
@@ -10,10 +10,9 @@ Error.stackTraceLimit = 0;
 const named = process.argv.slice(2);
 for (const mutant of AIMED_MUTANTS.filter(({ invariant }) => named.length === 0 || named.includes(invariant))) {
   const { invariant, scenarios } = mutant;
-  const { firedChecks } = (await mutated(mutant, 'fired-checks.ts')) as typeof Mutated;
   const runs: (readonly string[])[] = [];
   const isDone = (): boolean => runs.length >= (runs.some((checks) => checks.includes(invariant)) ? RUNS_MIN : RUNS_MAX);
-  for (let seed = 0; !isDone(); seed++) for (const scenario of scenarios) runs.push(await firedChecks(scenario, seed));
+  for (let seed = 0; !isDone(); seed++) for (const scenario of scenarios) runs.push(await firedChecks(scenario, seed, editsOf(mutant)));
   const own = runs.filter((checks) => checks.includes(invariant));
   const alone = own.filter((checks) => checks.length === 1);
   const byOthers = runs.filter((checks) => checks.some((check) => check !== invariant));

@@ -2,19 +2,9 @@
  * An invariant without a spec stays only if a bug needs it. These are defects of the runtime for the invariants that no known bug, reported bug,
  * falsified answer or sampled mutant needs. Each was written with its invariant in view, so they are no measure of what storms find.
  */
+import type { Defect } from './defect.js';
 
-export interface Edit {
-  readonly defect: string;
-  /** Below `src/kelpie/`. */
-  readonly file: string;
-  /** It occurs once in the file. */
-  readonly original: string;
-  readonly replacement: string;
-  /** Other places in the same file. */
-  readonly further?: readonly Pick<Edit, 'original' | 'replacement'>[];
-}
-
-export interface AimedMutant extends Edit {
+export interface AimedMutant extends Defect {
   readonly invariant: string;
   /** They take turns. */
   readonly scenarios: readonly string[];
