@@ -4,10 +4,12 @@ import * as attached from '../../src/core/attached.js';
 import * as byteRandom from '../../src/core/byte-random.js';
 import * as dates from '../../src/core/dates.js';
 import * as eventDescriptions from '../../src/core/event-descriptions.js';
+import * as failureIdentity from '../../src/core/failure-identity.js';
 import * as faultImpact from '../../src/core/fault-impact.js';
 import * as frame from '../../src/core/frame.js';
 import * as invariant from '../../src/core/invariant.js';
 import * as measurement from '../../src/core/measurement.js';
+import * as messageForm from '../../src/core/message-form.js';
 import * as options from '../../src/core/options.js';
 import * as ports from '../../src/core/ports.js';
 import * as quotedCredentials from '../../src/core/quoted-credentials.js';
@@ -36,10 +38,12 @@ export const SHARED_MODULES: SharedModules = new Map<string, object>([
   ['src/core/byte-random.ts', byteRandom],
   ['src/core/dates.ts', dates],
   ['src/core/event-descriptions.ts', eventDescriptions],
+  ['src/core/failure-identity.ts', failureIdentity],
   ['src/core/fault-impact.ts', faultImpact],
   ['src/core/frame.ts', frame],
   ['src/core/invariant.ts', invariant],
   ['src/core/measurement.ts', measurement],
+  ['src/core/message-form.ts', messageForm],
   ['src/core/options.ts', options],
   ['src/core/ports.ts', ports],
   ['src/core/quoted-credentials.ts', quotedCredentials],

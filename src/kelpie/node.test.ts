@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { DatabaseError, transact } from '../core/ports.js';
 import type { CallResult } from './calls/client.js';
-import { commitWrites } from './storage/commit.js';
 import { KelpieError } from './values/errors.js';
 import { lab, type LabContext, labActor, eventsOf } from './fixtures/lab.js';
 import { utf8 } from './values/json.js';

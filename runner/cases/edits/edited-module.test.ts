@@ -33,7 +33,8 @@ test('a stack names the line of the unedited file, even below an edit that adds 
       .findIndex((text) => text.includes(original)) + 1;
   // Vitest would rewrite the stack.
   const { prepareStackTrace } = Error;
-  Error.prepareStackTrace = (_, frames) => frames.map((frame) => `at ${frame.toString()}`).join('\n');
+  Error.prepareStackTrace = (_, frames) =>
+    frames.map((frame) => `at ${frame.getFileName()}:${frame.getLineNumber()}:${frame.getColumnNumber()}`).join('\n');
   try {
     new Lane().run(async () => undefined);
     expect.unreachable();

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { DatabaseError, databaseErrorCode, type Micros, transact } from '../../core/ports.js';
-import { commitWrites } from '../storage/commit.js';
 import { KelpieError } from '../values/errors.js';
 import { lab, labActor, type LabContext, type LabOperation, eventsOf } from '../fixtures/lab.js';
 import type { Json } from '../values/json.js';

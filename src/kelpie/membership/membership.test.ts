@@ -14,8 +14,6 @@ import {
   play,
   type PlayOptions,
 } from '../fixtures/member-cluster.js';
-import { encodeRecord } from '../storage/sealed.js';
-import { inTransaction } from '../storage/store.js';
 import { countVotes } from './changes.js';
 import { changeView, currentView, MEMBER_CHANGES, MEMBER_STATES } from './view.js';
 import { SECOND } from '../../core/time.js';
