@@ -11,6 +11,7 @@ import { chosenHeadersOf, failedConditionOf } from './conditions.js';
 import { Deliveries, type ReceiveInput } from './deliveries.js';
 import { type AwsError, EXPIRED, type ErrorResponse, internalError, responseOf, throttled } from './errors.js';
 import { type App, type AppReply, type AppRequest, fauxqs } from './fauxqs.js';
+import { correctListing } from './listing.js';
 import { nameIn } from './options.js';
 import { type AwsRequest, awsRequestOf, RESOURCES, serviceOf } from './request.js';
 import { handleSetting, isOfTags, taggerOf } from './settings.js';
@@ -128,7 +129,8 @@ export class Front {
     reply.headers(chosenHeadersOf(sent));
     // A message that was received may have moved to another queue, or be due earlier than the others.
     if (!asked.isRead || asked.name === 'ReceiveMessage') this.#account.changed();
-    return !asked.isRead && this.#isFailed('written', asked, client) ? replaced(internalError(asked.service)) : payload;
+    if (asked.isRead) return correctListing(asked, sent, payload);
+    return this.#isFailed('written', asked, client) ? replaced(internalError(asked.service)) : payload;
   }
 
   #fieldsIn(form: string): object {

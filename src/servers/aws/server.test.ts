@@ -104,6 +104,31 @@ describe('S3', () => {
     expect(pages).toEqual(['Lime', 'Zebra,Mango/', 'apple', 'kiwi,b/']);
   });
 
+  test('encodes the names in a listing on request', async () => {
+    const seen = await using({ buckets: ['files'] }, async ({ cloud, s3 }) => {
+      for (const key of ['ü/a+b &<\'"', 'ü/c d/1', 'ü/e']) cloud.put('files', key, '');
+      const request = { Bucket: 'files', Prefix: 'ü/', EncodingType: 'url' };
+      const first = await s3.listObjects({ ...request, Delimiter: '/', MaxKeys: 1 });
+      const second = await s3.listObjectsV2({ ...request, Delimiter: '/', StartAfter: 'ü/b' });
+      const versions = await s3.listObjectVersions({ ...request, MaxKeys: 1 });
+      return [
+        [first.Contents[0].Key, first.NextMarker, versions.Versions[0].Key, versions.NextKeyMarker],
+        [second.EncodingType, second.Prefix, second.StartAfter, second.CommonPrefixes[0].Prefix],
+      ];
+    });
+    expect(seen).toEqual([Array(4).fill('%C3%BC/a%2Bb+%26%3C%27%22'), ['url', '%C3%BC/', '%C3%BC/b', '%C3%BC/c+d/']]);
+  });
+
+  test('has no NextMarker without a delimiter, and no page after one of zero keys', async () => {
+    const seen = await using({ buckets: ['files'] }, async ({ cloud, s3 }) => {
+      for (const key of ['a', 'b']) cloud.put('files', key, '');
+      const { IsTruncated, NextMarker = 'none' } = await s3.listObjects({ Bucket: 'files', MaxKeys: 1 });
+      const empty = { Bucket: 'files', MaxKeys: 0 };
+      return [IsTruncated, NextMarker, (await s3.listObjectsV2(empty)).IsTruncated, (await s3.listObjectVersions(empty)).IsTruncated];
+    });
+    expect(seen).toEqual([true, 'none', false, false]);
+  });
+
   test('checks the conditions of a request, and gives it the headers that it chooses', async () => {
     const seen = await using({ buckets: ['files'] }, async ({ s3 }) => {
       const object = { Bucket: 'files', Key: 'a' };

@@ -4,6 +4,7 @@ import { queryOf, type HttpRequest } from '../../core/operations/request.js';
 import type { Account } from './account.js';
 import type { AwsError } from './errors.js';
 import type { StoredObject } from './fauxqs.js';
+import { compareKeys } from './listing.js';
 import type { AwsRequest } from './request.js';
 
 /** Everybody may do everything here, so these have nothing to change. */
@@ -36,8 +37,9 @@ function listVersions({ resource }: AwsRequest, request: HttpRequest, { stores }
   const query = queryOf(request);
   // A listing by directories stays refused.
   if (objects === undefined || query.has('delimiter')) return undefined;
-  const isListed = ({ key }: StoredObject): boolean => key.startsWith(query.get('prefix') ?? '') && key > (query.get('key-marker') ?? '');
-  const all = [...objects.values()].filter(isListed).sort((a, b) => (a.key < b.key ? -1 : 1));
+  const isListed = ({ key }: StoredObject): boolean =>
+    key.startsWith(query.get('prefix') ?? '') && compareKeys(key, query.get('key-marker') ?? '') > 0;
+  const all = [...objects.values()].filter(isListed).sort((a, b) => compareKeys(a.key, b.key));
   const page = all.slice(0, Number(query.get('max-keys') ?? 1_000));
   const versions = page.map(({ key, lastModified, etag, body }) => {
     const fields = {
@@ -55,7 +57,7 @@ function listVersions({ resource }: AwsRequest, request: HttpRequest, { stores }
         .join(''),
     );
   });
-  const isTruncated = page.length < all.length;
+  const isTruncated = page.length > 0 && page.length < all.length;
   const next = isTruncated ? element('NextKeyMarker', escaped(page.at(-1)?.key ?? '')) : '';
   return element('ListVersionsResult', element('IsTruncated', isTruncated) + next + versions.join(''));
 }
