@@ -121,18 +121,26 @@ export interface ProjectPlace {
  */
 type Named = readonly string[] | 'all' | 'built-in' | undefined;
 
-/** What the flags of a command name. `--bug` alone selects the built-in scenarios. */
-export function namedBy(flags: { readonly scenario: string | readonly string[] | undefined; readonly bug: string | undefined }): Named {
+async function ownConfig(): Promise<Config | undefined> {
+  const path = configFile();
+  return path === undefined
+    ? undefined
+    : (await load<{ readonly default?: Config }>({ url: (await bundle(path)).href, path: shown(path) })).default;
+}
+
+/** What the flags of a command name. `--bug` alone selects the built-in scenarios, unless the project's config has that bug. */
+export async function namedBy(flags: {
+  readonly scenario: string | readonly string[] | undefined;
+  readonly bug: string | undefined;
+}): Promise<Named> {
   if (flags.scenario !== undefined) return [flags.scenario].flat();
-  return flags.bug === undefined ? undefined : 'built-in';
+  if (flags.bug === undefined) return undefined;
+  return (await ownConfig())?.bugs?.some(({ id }) => id === flags.bug) === true ? undefined : 'built-in';
 }
 
 /** The project of the current directory if its config has such parts, and else the built-in one. */
 export async function projectWith(parts: 'bugs' | 'invariants' | 'faults'): Promise<Project> {
-  const path = configFile();
-  const { default: config } =
-    path === undefined ? {} : await load<{ readonly default?: Config }>({ url: (await bundle(path)).href, path: shown(path) });
-  return openProject((config?.[parts] ?? []).length > 0 ? 'all' : [DEFAULT_SCENARIO]);
+  return openProject(((await ownConfig())?.[parts] ?? []).length > 0 ? 'all' : [DEFAULT_SCENARIO]);
 }
 
 const textsOf = (named: Named): readonly string[] => (typeof named === 'object' ? named : []);

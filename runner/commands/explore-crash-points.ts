@@ -29,7 +29,7 @@ export async function exploreCrashPoints(args: ExploreArguments, signal: AbortSi
   };
   const seed = args.seed === undefined ? 0 : parseSeed(args.seed);
   const workers = workersOf(args.workers);
-  const project = await openWithNotice(namedBy(args), args.json);
+  const project = await openWithNotice(await namedBy(args), args.json);
   const { catalogue } = project;
   const bug = args.bug === undefined ? undefined : find('bug', catalogue.bugs, args.bug).id;
   const sweep: Sweep = { ...sweptCase(onlyScenario(project), seed, bug), ...bounds };

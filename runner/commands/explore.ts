@@ -47,7 +47,7 @@ export const exploreCommand: Command<ExploreArguments> = {
 };
 
 async function exploreSchedules(args: ExploreArguments, signal: AbortSignal): Promise<number> {
-  const project = await openWithNotice(namedBy(args), args.json);
+  const project = await openWithNotice(await namedBy(args), args.json);
   const { catalogue, workers } = project;
   const scenario = onlyScenario(project);
   const bug = args.bug === undefined ? undefined : find('bug', catalogue.bugs, args.bug).id;

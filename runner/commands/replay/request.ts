@@ -99,7 +99,7 @@ async function beforeOf(
   }
 
   if (isWrittenAsSeed(what)) {
-    const project = withHangTimeout(await openWithNotice(namedBy(flags), flags.json), flags);
+    const project = withHangTimeout(await openWithNotice(await namedBy(flags), flags.json), flags);
     const run = seedCase(what, flags, project);
     return unsaved(project, run, [what, ...project.flagsOf(run.scenario, run.seed)]);
   }

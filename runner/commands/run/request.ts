@@ -52,7 +52,7 @@ export async function requestOf(args: RunArguments, signal: AbortSignal): Promis
 /** Throws UsageError for a flag that is wrong, and for a module that does not compile. */
 async function askedCaseOf(args: RunArguments): Promise<AskedCase> {
   return {
-    project: await findProject(namedBy(args)),
+    project: await findProject(await namedBy(args)),
     options: drawOptionsOf(args),
     past: args.past,
     seed: args.seed === undefined ? freshSeed() : parseSeed(args.seed),

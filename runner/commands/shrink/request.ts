@@ -71,7 +71,7 @@ interface Given {
 async function givenOf(args: ShrinkArguments): Promise<Given> {
   const { what, scenario, bug, out, json } = args;
   if (isWrittenAsSeed(what)) {
-    const project = await openWithNotice(namedBy({ scenario, bug }), json);
+    const project = await openWithNotice(await namedBy({ scenario, bug }), json);
     const run = seedCase(what, args, project);
     const name = [run.scenario, ...(run.bug === undefined ? [] : [run.bug]), what].join('-');
     const withBug = run.bug === undefined ? '' : ` with bug ${run.bug}`;

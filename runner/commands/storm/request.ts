@@ -29,7 +29,7 @@ export interface Request {
 export async function requestOf(args: StormArguments, signal: AbortSignal): Promise<Request> {
   // Before the project is loaded, which may start PostgreSQL. `planOf` checks the numbers.
   expectRuns(Number(args.runs ?? args.seeds ?? Number.POSITIVE_INFINITY));
-  const project = (await resumedBuiltIns(args)) ?? (await openWithNotice(args.all ? 'all' : namedBy(args), args.json));
+  const project = (await resumedBuiltIns(args)) ?? (await openWithNotice(args.all ? 'all' : await namedBy(args), args.json));
   const plan = await planOf(args, project);
   const checker = await crossCheckerOf(args, project.catalogue, plan.scenarios, signal);
   const acceptance = await readAcceptance(plan.scenarios, project);
