@@ -33,6 +33,7 @@ const GENERATORS = {
   // After tuning for a miss, choose other first seeds.
   bugs: ['docs/reports/detection.md', `${BUGS} --from 2709050000 --from 2709060000 --out docs/reports/detection.md`],
   verdicts: ['the recorded runs of races', 'node tools/test-verdicts.js --record'],
+  transcripts: ['the expected output of commands in tests', 'vitest run --mode=full .transcript.command.test.ts --update'],
   api: ['the report of the public types', `${API} --local`],
   reference: ['the generated pages of docs/reference/', tool('reference')],
   readme: ['the output that the README shows', tool('readme')],

@@ -8,12 +8,13 @@ import type { Run } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { built } from '../fixtures/built.js';
 import { hasChromium } from '../fixtures/chromium.js';
+import { COUNTER_FILES, LOSING_SEED } from '../fixtures/counter-project.js';
 import { HOOK_MS_MAX, readerOf, textOf } from './fixtures/reader.js';
 
 const { failurePage } = (await import(built('reports/page/failure-page.js'))) as typeof import('../../reports/page/failure-page.js');
 const { pageAssets } = (await import(built('runner/pages/failure-file.js'))) as typeof import('./failure-file.js');
 
-const { project, open: opened } = readerOf({});
+const { project, open: opened } = readerOf(COUNTER_FILES);
 
 function kelpie(...args: readonly string[]) {
   const { code, output } = project.shell(`kelpie-dst ${args.join(' ')} 2>/dev/null`);
@@ -57,7 +58,7 @@ const cutOff = (page: Page, selector: string): Promise<unknown> =>
       .map(({ textContent }) => textContent);
   }`);
 
-describe.skipIf(!hasChromium)('the page of a failure', () => {
+describe.skipIf(!hasChromium)('the page of a failure of Kelpie', { tags: 'full' }, () => {
   beforeAll(() => {
     const { code } = kelpie('replay', '28', '--scenario', 'kelpie-cluster', '--bug', 'racy-claim', '--html', 'race.html');
     expect(code).toBe(1);
@@ -66,7 +67,7 @@ describe.skipIf(!hasChromium)('the page of a failure', () => {
   test.each([
     { width: 1_440, height: 900, colorScheme: 'light' },
     { width: 800, height: 600, colorScheme: 'dark' },
-  ] as const)('says what went wrong at $width x $height, $colorScheme', { tags: 'full' }, async ({ width, height, colorScheme }) => {
+  ] as const)('says what went wrong at $width x $height, $colorScheme', async ({ width, height, colorScheme }) => {
     const page = await opened('race.html', { width, height, colorScheme });
     expect(await textOf(page, 'h1')).toBe('Broken invariant: An actor is active in one place.');
     const rows = await page.locator('.row').count();
@@ -80,7 +81,7 @@ describe.skipIf(!hasChromium)('the page of a failure', () => {
     expect(paper).toBe(colorScheme === 'dark' ? 'rgb(20, 23, 28)' : 'rgb(255, 255, 255)');
   });
 
-  test('follows causes, searches and filters', async () => {
+  test('follows the causes of a claim', async () => {
     const page = await opened('race.html');
     await page.locator('.row', { hasText: 'calls' }).first().click();
     expect(await page.locator('.details h2').innerText()).toContain('calls');
@@ -90,19 +91,9 @@ describe.skipIf(!hasChromium)('the page of a failure', () => {
     expect(await page.locator('.details h2').innerText()).toBe(`${second} looks up the owner of agents:g1: nobody`);
     await page.keyboard.press('ArrowLeft');
     expect(await page.locator('.details h2').innerText()).toBe(`${second} begins to activate agents:g1`);
-    await page.keyboard.press('/');
-    await page.keyboard.type('claim.commit');
-    const found = await page.locator('.line').allInnerTexts();
-    expect(found.length).toBeGreaterThan(1);
-    expect(found.every((line) => line.includes('claim.commit'))).toBe(true);
-    await page.getByLabel('Host', { exact: true }).selectOption('n3');
-    expect((await page.locator('.line').allInnerTexts()).every((line) => / n3 /.test(line))).toBe(true);
-    await page.keyboard.press('Escape');
-    await page.getByRole('button', { name: 'Everything' }).click();
-    expect(await page.locator('.row:not(.picked)').count()).toBe(await page.locator('.line:not(.picked)').count());
   });
 
-  test('has no path of this machine, and only its own style and script', { tags: 'full' }, () => {
+  test('has no path of this machine, and only its own style and script', () => {
     const html = project.read('race.html');
     expect(html).not.toContain(project.directory);
     expect(html.match(/default-src[^"]*/)?.[0]).toMatch(
@@ -111,21 +102,43 @@ describe.skipIf(!hasChromium)('the page of a failure', () => {
   });
 });
 
-describe.skipIf(!hasChromium)('the page of a lost entry of the log', () => {
+describe.skipIf(!hasChromium)('the page of a lost increment', () => {
   beforeAll(() => {
-    expect(kelpie('replay 5 --scenario wal-recovery --bug wal-no-fsync --html wal.html').code).toBe(1);
+    expect(kelpie(`replay ${LOSING_SEED} --bug no-sync --html counter.html`).code).toBe(1);
   }, HOOK_MS_MAX);
 
+  test('follows causes, searches and filters', async () => {
+    const page = await opened('counter.html');
+    await page.locator('.row', { hasText: 'requests' }).first().click();
+    expect(await textOf(page, '.details h2')).toContain('requests increment');
+    await page.keyboard.press('f');
+    expect(await textOf(page, '.details h2')).toBe('n2 recovers the increments []');
+    await page.locator('.details .cause', { hasText: 'syncs the directory' }).click();
+    expect(await textOf(page, '.details h2')).toBe('n2 syncs the directory .');
+    await page.keyboard.press('ArrowLeft');
+    expect(await textOf(page, '.details h2')).toBe('n2 starts again');
+    await page.keyboard.press('/');
+    await page.keyboard.type('counter.counted');
+    const found = await page.locator('.line').allInnerTexts();
+    expect(found.length).toBeGreaterThan(1);
+    expect(found.every((line) => line.includes('counter.counted'))).toBe(true);
+    await page.getByLabel('Host', { exact: true }).selectOption('n2');
+    expect((await page.locator('.line').allInnerTexts()).every((line) => / n2 /.test(line))).toBe(true);
+    await page.keyboard.press('Escape');
+    await page.getByRole('button', { name: 'Everything' }).click();
+    expect(await page.locator('.row:not(.picked)').count()).toBe(await page.locator('.line:not(.picked)').count());
+  });
+
   test.each(['file', 'http'] as const)('has one selection, which the diagram, the log and the URL keep, over %s', async (over) => {
-    const page = await opened('wal.html', { over });
+    const page = await opened('counter.html', { over });
     const seen = new Set<string | null>();
-    for (let step = 0; step < 8; step++) {
+    for (let step = 0; step < 6; step++) {
       await page.keyboard.press('ArrowLeft');
       const [index, ...others] = await selections(page);
       expect(others).toEqual([index, index]);
       seen.add(index);
     }
-    expect(seen.size).toBe(8);
+    expect(seen.size).toBe(6);
     const before = await selections(page);
     const heading = await textOf(page, '.details h2');
     await page.reload();
@@ -133,18 +146,18 @@ describe.skipIf(!hasChromium)('the page of a lost entry of the log', () => {
   });
 
   test('finds the text of each row of the diagram', async () => {
-    const page = await opened('wal.html');
+    const page = await opened('counter.html');
     for (const row of await page.locator('.row').all()) {
       await page.getByLabel('Search the log').fill((await row.innerText()).replaceAll('\n', ' '));
       expect(await page.locator(`.line[data-index="${await row.getAttribute('data-index')}"]`).count()).toBe(1);
     }
-    await page.getByLabel('Search the log').fill('n1 killed');
+    await page.getByLabel('Search the log').fill('n2 killed');
     await page.keyboard.press('Enter');
     expect(await textOf(page, '.details h2')).toMatch(/^n\d is killed/);
   });
 
   test('selects an event of the host whose lane is clicked', async () => {
-    const page = await opened('wal.html');
+    const page = await opened('counter.html');
     for (const name of await page.locator('.strip text', { hasText: /^n\d$/ }).all()) {
       const { y, height } = (await name.boundingBox()) ?? expect.fail('no lane');
       for (const x of [1_000, 1_100, 1_200]) {
@@ -158,7 +171,7 @@ describe.skipIf(!hasChromium)('the page of a lost entry of the log', () => {
   });
 
   test('marks the failure in the table of faults, at the time of the failure', async () => {
-    const page = await opened('wal.html');
+    const page = await opened('counter.html');
     const [, at] = /at ([\d.]+) s/.exec(await textOf(page, '.summary small')) ?? [];
     expect(await page.locator('.episode b').first().getAttribute('title')).toBe(`The failure, at ${Number(Number(at).toFixed(1))} s`);
     const bar = await boxOf(page, '.episode');
@@ -167,7 +180,7 @@ describe.skipIf(!hasChromium)('the page of a lost entry of the log', () => {
   });
 
   test('has panes that the pointer and the keys resize', async () => {
-    const page = await opened('wal.html');
+    const page = await opened('counter.html');
     const log = await boxOf(page, '.log');
     const right = await boxOf(page, '.right');
     expect(log.width).toBe(1_280);
@@ -299,7 +312,7 @@ describe.skipIf(!hasChromium)('a page made of hostile text', () => {
 
   /** A failure whose every text tries to be markup. */
   function hostile(events: number): Failure {
-    const { stdout } = kelpie('run', '--seed', '1', '--scenario', 'wal-recovery', '--json');
+    const { stdout } = kelpie('run', '--seed', '1', '--json');
     const run = JSON.parse(stdout) as Run;
     const trace = Array.from(
       { length: events },

@@ -1,9 +1,8 @@
 /** Storms that several processes share through a real Redis server, like several machines. */
 // @module-tag slow
 import { type ChildProcess, spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
@@ -12,25 +11,19 @@ import { freePort } from '../../../src/fixtures/free-ports.js';
 import { hasRedis, type RedisServer, startRedis } from '../../../src/fixtures/redis-server.js';
 import type { SeedResult } from '../storm/seed-result.js';
 import { bin } from '../../fixtures/built.js';
+import { counterProject } from '../../fixtures/counter-project.js';
 import { SHORT_LIVED } from '../../fixtures/short-lived.js';
 
 const SEEDS = 24;
-/** Cheap runs, several of which fail. */
+/** Several runs fail. They take long enough that a test can stop the storm after its first results. */
 const STORM = ['storm', '--scenario', 'wal-recovery', '--bug', 'wal-no-replay', '--seeds', String(SEEDS), '--workers', '1', '--json'];
 /** Without shrinking, which takes time. */
 const PLAIN = [...STORM, '--no-shrink'];
 /** Redis can answer within a millisecond, so a budget of 1 ms may let a batch begin. */
 const NO_TIME = ['--budget', '1us'];
 const LOOK_EVERY_MS = 20;
-const HOOK_MS_MAX = 120_000;
-/** Shrinking tries hundreds of runs. */
-const SHRINKING_MS_MAX = 300_000;
 
-let folder: string;
-beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'kelpie-dst-shared-'));
-});
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = counterProject().directory;
 
 interface Ended {
   readonly code: number | null;
@@ -77,17 +70,16 @@ const NAME = hasRedis ? 'with a redis-server' : 'SKIPPED, since no redis-server 
 
 describe.skipIf(!hasRedis)(NAME, () => {
   let server: RedisServer;
-  let local: StormReport;
-  beforeAll(async () => {
-    local = reportOf(await kelpie(...STORM));
-  }, HOOK_MS_MAX);
+  let ofOneMachine: Promise<StormReport> | undefined;
+  /** The same storm without a queue. */
+  const local = (): Promise<StormReport> => (ofOneMachine ??= kelpie(...STORM).then(reportOf));
   beforeEach(async () => {
     server = await startRedis();
-  }, HOOK_MS_MAX);
+  });
   afterEach(async () => {
     for (const one of lookers.splice(0)) one.disconnect();
     await server.kill();
-  }, HOOK_MS_MAX);
+  });
   const lookers: Redis[] = [];
   /** A client that reads the content of the server. */
   function looking(): Redis {
@@ -98,12 +90,11 @@ describe.skipIf(!hasRedis)(NAME, () => {
 
   test('two processes share one storm, and each gives the complete report; each failure is shrunk once', {
     tags: 'full',
-    timeout: SHRINKING_MS_MAX,
   }, async () => {
     const shared = [...STORM, '--queue', server.url];
     const ended = await Promise.all(['first', 'second'].map((out) => kelpie(...shared, '--out', out)));
     for (const { code, stderr } of ended) expect({ code, stderr }).toEqual({ code: 1, stderr: '' });
-    for (const one of ended) expect(bare(reportOf(one))).toEqual(bare(local));
+    for (const one of ended) expect(bare(reportOf(one))).toEqual(bare(await local()));
     const [machines, others] = ended.map((one) => reportOf(one).machines);
     expect(others).toEqual(machines);
     expect(machines?.map(({ runs }) => runs).reduce((sum, runs) => sum + runs, 0)).toBe(SEEDS);
@@ -111,7 +102,7 @@ describe.skipIf(!hasRedis)(NAME, () => {
     const small = ['first', 'second'].flatMap((out) =>
       readdirSync(join(folder, out, 'failures')).filter((name) => name.endsWith('.min.json')),
     );
-    expect(small.length).toBe(local.failures.flatMap(({ causes = [null] }) => causes).length);
+    expect(small.length).toBe((await local()).failures.flatMap(({ causes = [null] }) => causes).length);
 
     const before = readFileSync(join(folder, 'first', 'report.json'), 'utf8');
     expect((await kelpie('report', 'first', '--json')).stdout).toBe(before);
@@ -131,7 +122,7 @@ describe.skipIf(!hasRedis)(NAME, () => {
     // A late machine gets all results, and has nothing to run.
     const late = await kelpie(...shared);
     expect(late.code).toBe(1);
-    expect(bare(reportOf(late))).toEqual(bare(local));
+    expect(bare(reportOf(late))).toEqual(bare(await local()));
     expect(reportOf(late)).toMatchObject({ machines, seedsPerSecond: 0 });
 
     const redis = looking();
@@ -153,7 +144,7 @@ describe.skipIf(!hasRedis)(NAME, () => {
     await dying.ended;
     expect(positionsIn('dying').length).toBeLessThan(SEEDS);
     const heir = await kelpie(...PLAIN, '--queue', server.url, '--out', 'heir');
-    expect(bare(reportOf(heir))).toEqual(bare(local));
+    expect(bare(reportOf(heir))).toEqual(bare(await local()));
     expect(positionsIn('heir').sort((a, b) => a - b)).toEqual(everyPosition);
     const runs = reportOf(heir).machines?.map((one) => one.runs) ?? [];
     expect(runs.reduce((sum, one) => sum + one, 0)).toBe(SEEDS);
@@ -175,7 +166,7 @@ describe.skipIf(!hasRedis)(NAME, () => {
       await kelpie(...PLAIN, '--queue', server.url, '--out', 'leaving', '--resume'),
     ];
     expect(reportOf(over)).toMatchObject({ stopped: 'budget', seeds: reportOf(left).seeds });
-    expect(bare(reportOf(whole))).toEqual(bare(local));
+    expect(bare(reportOf(whole))).toEqual(bare(await local()));
     expect(positionsIn('leaving').sort((a, b) => a - b)).toEqual(everyPosition);
   });
 
@@ -185,10 +176,11 @@ describe.skipIf(!hasRedis)(NAME, () => {
   });
 
   test('the first failure ends the storm on all machines if one has --fail-fast', async () => {
-    const fast = await kelpie(...PLAIN, '--queue', server.url, '--fail-fast');
+    const storm = ['storm', '--bug', 'no-sync', '--seeds', '96', '--workers', '1', '--json', '--no-shrink', '--queue', server.url];
+    const fast = await kelpie(...storm, '--fail-fast');
     expect(fast.code).toBe(1);
     expect(reportOf(fast).stopped).toBe('fail-fast');
-    const other = await kelpie(...PLAIN, '--queue', server.url);
+    const other = await kelpie(...storm);
     expect(bare(reportOf(other))).toEqual(bare(reportOf(fast)));
   });
 
@@ -213,11 +205,11 @@ describe.skipIf(!hasRedis)(NAME, () => {
 
     server = await startRedis(['--requirepass', 's3cret'], server.port);
     const resumed = await kelpie(...storm, '--resume');
-    expect(bare(reportOf(resumed))).toEqual(bare(local));
+    expect(bare(reportOf(resumed))).toEqual(bare(await local()));
     expect(positionsIn('kept').sort((a, b) => a - b)).toEqual(everyPosition);
     // The new server has all results too.
     const other = await kelpie(...PLAIN, '--queue', `redis://:s3cret@127.0.0.1:${server.port}`);
-    expect(bare(reportOf(other))).toEqual(bare(local));
+    expect(bare(reportOf(other))).toEqual(bare(await local()));
   });
 
   test('a storm that was deleted is reported', { tags: 'full' }, async () => {
