@@ -4,7 +4,7 @@
  */
 import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { type Doubt, DOUBTS } from '../../src/kelpie/events/doubt.js';
+import { type Doubt, DOUBTS, FORCED } from '../../src/kelpie/events/doubt.js';
 import { localKey } from '../bookkeeping/event-keys.js';
 import { ByTicket } from '../bookkeeping/tickets.js';
 import { type AnyBody, anyBodyOf } from '../programs/program-events.js';
@@ -29,6 +29,8 @@ class Causes extends Set<Doubt> {
 interface Run {
   readonly causes: Causes;
   hasCalled: boolean;
+  /** Its latest rollback was forced by the simulation. */
+  isForced?: boolean;
 }
 
 type BodyOf<Type> = Extract<AnyBody, { readonly type: Type }>;
@@ -77,6 +79,7 @@ class DoubtHasACauseChecker implements Checker {
         this.#latest.set(localKey(event, body.actor, body.token), run);
         return noteOfRun(run, event, body);
       }
+      case 'rollback':
       case 'commit.unknown':
         // The next activation may have begun meanwhile.
         return noteOfRun(this.#latest.get(localKey(event, body.actor, body.token)), event, body);
@@ -126,12 +129,15 @@ function noteOfRun(run: Run | undefined, event: TraceEvent, body: AnyBody): void
   if (run === undefined) return;
   const { causes, hasCalled } = run;
   if (body.type === 'call.start') run.hasCalled ||= body.onlyReads !== true;
+  if (body.type === 'rollback') run.isForced = body.reason === FORCED;
   if (body.type === 'commit.unknown') causes.add('commit');
   // The function of a record may have had an effect, however it ends.
   if (body.type === 'record.start' || (body.type === 'call.end' && body.outcome !== 'ok')) causes.add('thrown').add('interrupted');
   if (!hasCalled) return;
   const isStopped = body.type === 'invoke.end' && (body.outcome === 'ended' || body.codeRuns === true);
-  if (isStopped || (body.type === 'invoke.start' && body.tries > 1)) causes.add('interrupted').interruption ??= event;
+  const runsAgain = body.type === 'invoke.start' && body.tries > 1;
+  if (isStopped || runsAgain) causes.add('interrupted');
+  if (isStopped || (runsAgain && run.isForced !== true)) causes.interruption ??= event;
   // Code that returns has not rejected the call, so a failure after that is like one of its commit.
   if ((body.type === 'program.end' && !body.threw) || (body.type === 'invoke.end' && !THROWN.has(body.outcome))) causes.add('interrupted');
 }
@@ -151,6 +157,7 @@ export const doubtHasACause: Invariant<AnyBody> = {
     'invoke.start',
     'invoke.end',
     'invoke.suspected',
+    'rollback',
     'commit.unknown',
     'call.start',
     'call.end',

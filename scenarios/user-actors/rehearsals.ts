@@ -1,7 +1,7 @@
 /** Every operation with an effect runs twice and must compute the same, and some results of records are lost. No fault has to hit the right moment. */
 import { describeEvent, type EventDescription } from '../../src/core/event-descriptions.js';
 import type { Platform, Tracer } from '../../src/core/ports.js';
-import { FORCED } from '../../src/kelpie/actor/forced-runs.js';
+import { FORCED } from '../../src/kelpie/events/doubt.js';
 import { kelpieEvents } from '../../src/kelpie/events/descriptions.js';
 import type { KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
 import { isObject } from '../../src/core/values.js';

@@ -9,6 +9,7 @@ import type { ActorMemory } from './actor-memory.js';
 import type { Conflict } from './committer.js';
 import type { Invocation } from './invocation.js';
 import type { Task } from './task.js';
+import { FORCED } from '../events/doubt.js';
 
 /** One run of the code of a task. */
 export interface Run {
@@ -34,9 +35,6 @@ type End = Pick<Computed, 'result' | 'error'>;
 
 /** So many tries of a task stay for real conflicts. */
 const UNFORCED_TRIES = 2;
-
-/** The reason of the rollback. */
-export const FORCED = 'forced by the simulation';
 
 export const forced = (): Forced => ({
   kind: 'conflict',

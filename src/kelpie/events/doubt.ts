@@ -13,3 +13,6 @@ export const DOUBTS = {
 } as const;
 
 export type Doubt = keyof typeof DOUBTS;
+
+/** The reason of a rollback after which the task runs again at once, which makes no error uncertain. */
+export const FORCED = 'forced by the simulation';
