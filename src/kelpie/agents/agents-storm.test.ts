@@ -1,5 +1,5 @@
 // @module-tag slow
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { KelpieClient } from '../calls/client.js';
 import { simulateCluster, type KelpieTraceEvent } from '../fixtures/simulated-cluster.js';
 import { KelpieNode } from '../node.js';
@@ -223,7 +223,16 @@ describe('agents in simulated runs', () => {
   });
 
   test('violate one when the journal is not replayed', { tags: 'full', timeout: TIMEOUT_MS }, async () => {
-    replace(Wal.prototype, 'pending', () => () => []);
+    replace(
+      Wal.prototype,
+      'replay',
+      (replay) =>
+        function (apply) {
+          // The replay reads the pending entries before its first await.
+          vi.spyOn(this, 'pending').mockReturnValueOnce([]);
+          return replay.call(this, apply);
+        },
+    );
     const broken: string[] = [];
     for (let seed = 1; seed <= SEEDS_MAX && broken.length === 0; seed++) {
       broken.push(...(await storm(seed)).broken);
