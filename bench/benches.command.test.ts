@@ -6,7 +6,7 @@ import { beforeAll, expect, test } from 'vitest';
 const node = (...args: readonly string[]): string => execFileSync(process.execPath, args, { encoding: 'utf8' });
 const rowsOf = (...names: readonly string[]) => node('--expose-gc', 'dist/bench/main.js', '--once', ...names).match(/^\S+(?=.* [<>]= )/gm);
 
-beforeAll(() => void node('tools/build.js', 'tsconfig.bench.json'), 600_000);
+beforeAll(() => void node('tools/build.js', 'tsconfig.bench.json'));
 
 test('one benchmark runs by its name', () => expect(rowsOf('http')).toEqual(['http', 'fetch']));
 

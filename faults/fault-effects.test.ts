@@ -18,7 +18,6 @@ import type { Fault } from '../src/core/fault.js';
 import { faults } from './index.js';
 
 const SEEDS_MAX = 40;
-const TIMEOUT_MS = 60_000;
 const CHAOS_MICROS = 5_000_000;
 const NODES = 3;
 const CRASHES = 'crash/kill-loop';
@@ -220,10 +219,7 @@ const onPorts = faults.filter(({ needs }) => !needs.some((need) => ['connections
 const SAMPLE = ['network/loss', 'disk/torn-write', 'crash/kill', 'clock/skew', 'database/outage'];
 
 describe.each(onPorts.map((fault) => [fault.id, fault] as const))('%s', (id, fault) => {
-  it('changes what programs see, in the same way in every repetition', {
-    tags: fullUnless(SAMPLE.includes(id)),
-    timeout: TIMEOUT_MS,
-  }, async () => {
+  it('changes what programs see, in the same way in every repetition', { tags: fullUnless(SAMPLE.includes(id)) }, async () => {
     expect(fault.needs.filter((need) => !workbench.offers.includes(need))).toEqual([]);
     const tried: string[] = [];
     for (let seed = 1; seed <= SEEDS_MAX; seed++) {

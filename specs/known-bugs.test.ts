@@ -36,7 +36,7 @@ async function rejectionOf(run, scenario, bug, mapping) {
   return judgements.flatMap((judgement) => violationsOf(judgement))[0]?.seen;
 }
 
-test.skipIf(tlcPlace === undefined).for(bugs)('TLC finds $id', { timeout: 900_000 }, async ({ bug, mapping }) => {
+test.skipIf(tlcPlace === undefined).for(bugs)('TLC finds $id', async ({ bug, mapping }) => {
   const scenarios = catalogue.scenarios.filter(({ id }) => SCENARIOS[mapping.module].includes(id));
   for (let seed = 0; seed < SEEDS_MAX; seed++) {
     for (const scenario of scenarios) {

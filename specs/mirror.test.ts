@@ -23,7 +23,6 @@ const tally = (judged) =>
 
 test.skipIf(tlcPlace === undefined).for(mappings.filter(({ withValues }) => withValues))(
   'TLC rejects what the invariants of $module reject',
-  { timeout: 900_000 },
   async (mapping) => {
     const judged = await judgeCorruptions(mapping, SCENARIOS[mapping.module], SEED, COUNT);
     const byInvariants = judged.filter((one) => one.invariant !== undefined && !isOnlyLate(one));

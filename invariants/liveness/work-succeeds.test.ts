@@ -25,7 +25,6 @@ import { LeaseJudge } from '../../src/kelpie/ownership/lease-judge.js';
 import { addHooks, replace } from '../../src/kelpie/fixtures/replace.js';
 
 const SEEDS = 25;
-const TIMEOUT_MS = 60_000;
 /** Runs with logs that are so small that they become full. */
 const FULL_LOG_RUNS = 5;
 const BYTES_MAX = 3_000;
@@ -54,7 +53,7 @@ describe.each<[string, Scenario, () => void, string]>([
   ['commits that always fail', kelpieCluster, withCommits('store-unavailable'), 'work-succeeds'],
   ['conflicts without a retry', kelpieCluster, withCommits('transaction-conflict'), 'errors-tell-the-truth'],
 ])('%s', (_, scenario, plant, invariantId) => {
-  it(`violates ${invariantId}`, { tags: 'slow', timeout: TIMEOUT_MS }, async () => {
+  it(`violates ${invariantId}`, { tags: 'slow' }, async () => {
     plant();
     // That table would notice some of these failures first.
     const beside = invariantsWith(scenario.invariants, (id) => id !== 'alarms-match-troubles');
@@ -117,28 +116,20 @@ describe('a log that is full', () => {
     expect(judge({}, 'overloaded', 10 * SECOND)?.seen).toMatch(/^it fails with overloaded/);
   });
 
-  it(
-    'refuses entries for a while and then accepts them again',
-    async () => {
-      const { verdicts, refused } = await runsWithFullLogs(walRecovery);
-      expect(verdicts).toEqual(new Map([['pass', FULL_LOG_RUNS]]));
-      // Makes sure that the logs were full.
-      expect(refused).toBe(FULL_LOG_RUNS);
-    },
-    TIMEOUT_MS,
-  );
+  it('refuses entries for a while and then accepts them again', async () => {
+    const { verdicts, refused } = await runsWithFullLogs(walRecovery);
+    expect(verdicts).toEqual(new Map([['pass', FULL_LOG_RUNS]]));
+    // Makes sure that the logs were full.
+    expect(refused).toBe(FULL_LOG_RUNS);
+  });
 
-  it(
-    'violates work-succeeds if it keeps entries for longer than promised',
-    async () => {
-      const hoarding: Scenario = {
-        ...walRecovery,
-        serve: (platform, stage) => walRecovery.serve(platform, { ...stage, knobs: { ...stage.knobs, walKeptMicros: 3_600 * SECOND } }),
-      };
-      expect((await runsWithFullLogs(hoarding)).verdicts).toEqual(new Map([['work-succeeds', FULL_LOG_RUNS]]));
-    },
-    TIMEOUT_MS,
-  );
+  it('violates work-succeeds if it keeps entries for longer than promised', async () => {
+    const hoarding: Scenario = {
+      ...walRecovery,
+      serve: (platform, stage) => walRecovery.serve(platform, { ...stage, knobs: { ...stage.knobs, walKeptMicros: 3_600 * SECOND } }),
+    };
+    expect((await runsWithFullLogs(hoarding)).verdicts).toEqual(new Map([['work-succeeds', FULL_LOG_RUNS]]));
+  });
 });
 
 /**

@@ -10,8 +10,6 @@ import { draw } from './draw.js';
 
 const SEEDS_MAX = 150;
 const ONE_IN = 2;
-/** Whole simulated runs, on a machine that may be busy. */
-const TIMEOUT_MS = 60_000;
 
 const runOf = async (seed: number, choices: Case['choices']): Promise<Run> => {
   const drawn = draw(seed, kelpieCluster, { faults: [], profile: 'none' });
@@ -20,10 +18,7 @@ const runOf = async (seed: number, choices: Case['choices']): Promise<Run> => {
 };
 
 describe.each(Object.keys(BUGGIFY_POINTS))('%s', (point) => {
-  test('is reached, changes the run, and breaks no invariant', {
-    tags: fullUnless(point === 'claim/wait'),
-    timeout: TIMEOUT_MS,
-  }, async () => {
+  test('is reached, changes the run, and breaks no invariant', { tags: fullUnless(point === 'claim/wait') }, async () => {
     // Calls go on trial only after an owner was lost.
     const others: Case['choices'] = point === 'trial/long' ? { 'lease/give-up': ONE_IN } : {};
     for (let seed = 1; seed <= SEEDS_MAX; seed++) {
@@ -37,12 +32,12 @@ describe.each(Object.keys(BUGGIFY_POINTS))('%s', (point) => {
   });
 });
 
-test('all buggify points together break no invariant', { tags: 'full', timeout: TIMEOUT_MS }, async () => {
+test('all buggify points together break no invariant', { tags: 'full' }, async () => {
   const all = Object.fromEntries(Object.keys(BUGGIFY_POINTS).map((point) => [point, 4]));
   for (let seed = 1; seed <= 10; seed++) expect((await runOf(seed, all)).violations).toEqual([]);
 });
 
-test('none is active while the cluster is set up, heals or is read back', { tags: 'full', timeout: TIMEOUT_MS }, async () => {
+test('none is active while the cluster is set up, heals or is read back', { tags: 'full' }, async () => {
   const all = Object.fromEntries(Object.keys(BUGGIFY_POINTS).map((point) => [point, 1]));
   let phase = '';
   const phases = new Set<string>();
@@ -55,7 +50,7 @@ test('none is active while the cluster is set up, heals or is read back', { tags
   expect([...phases]).toEqual(['chaos']);
 });
 
-test('a case without the field runs like one without active points', { tags: 'full', timeout: TIMEOUT_MS }, async () => {
+test('a case without the field runs like one without active points', { tags: 'full' }, async () => {
   const { choices, ...drawn } = draw(1, kelpieCluster, { faults: [], profile: 'none' });
   expect(choices).toEqual({});
   const { run } = await simulate(drawn, { scenario: kelpieCluster, faults: [] });

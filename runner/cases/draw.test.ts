@@ -171,10 +171,7 @@ describe('faults', () => {
     expect(subsets.some((ids) => ids.filter((id) => id === 'crash/one').length > 1)).toBe(true);
   });
 
-  test('number four to twelve in over a third of the seeds, and many in a few, where any two meet', {
-    tags: 'slow',
-    timeout: 60_000,
-  }, () => {
+  test('number four to twelve in over a third of the seeds, and many in a few, where any two meet', { tags: 'slow' }, () => {
     const everything: DrawableScenario = { ...scenario, offers: CAPABILITIES, budget: roomy };
     const drawable = registry
       .filter((fault) => fault.beyondBudget !== true && fault.scripted !== true && fault.chooseSteps === undefined)
@@ -233,7 +230,7 @@ describe('faults', () => {
       ).toEqual(without(whole, left));
       expect(without(wide(seed, [...registry, planted('crash/zz-new')]), 'crash/zz-new')).toEqual(whole);
     }
-  }, 60_000);
+  });
 
   test('add companion faults with labels of their own, when the scenario can have them', () => {
     const reading = registry.filter(({ id }) => id === 'disk/read-fail' || id === 'crash/kill');

@@ -8,7 +8,6 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bin } from '../fixtures/built.js';
 
-const TIMEOUT_MS = 120_000;
 let folder: string;
 
 function run(args: readonly string[]): { readonly code: number | null; readonly stdout: string; readonly stderr: string } {
@@ -24,7 +23,7 @@ beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'kelpie-dst-both-ways-'));
   const { code, stderr } = run(['run', '--seed', '42', '--sim-time', '5s', '--trace', 'run.jsonl']);
   expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
-}, TIMEOUT_MS);
+});
 afterAll(() => rmSync(folder, { recursive: true }));
 
 interface CoverageDocument {
@@ -45,7 +44,7 @@ interface CoverageDocument {
   }[];
 }
 
-describe('spec coverage', { timeout: TIMEOUT_MS }, () => {
+describe('spec coverage', () => {
   const storm = ['spec', 'coverage', '--scenario', 'wal-recovery', '--seeds', '4', '--workers', '1'];
 
   test('shows what a storm visits of a spec, where it visits the least, and what it never reaches', () => {
@@ -92,7 +91,7 @@ describe('spec coverage', { timeout: TIMEOUT_MS }, () => {
   });
 });
 
-describe('spec trace', { timeout: TIMEOUT_MS }, () => {
+describe('spec trace', () => {
   test('accepts a run that passed', { tags: 'full' }, () => {
     const { code, stdout, stderr } = run(['spec', 'trace', 'run.jsonl', '--module', 'ActorLifecycle', '--out', 'modules']);
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
@@ -204,7 +203,7 @@ describe('spec trace', { timeout: TIMEOUT_MS }, () => {
   });
 });
 
-test('spec trace refuses a run that keeps half of a commit', { tags: 'full', timeout: TIMEOUT_MS }, () => {
+test('spec trace refuses a run that keeps half of a commit', { tags: 'full' }, () => {
   run(['run', '--scenario', 'actor-lifecycle', '--seed', '3', '--bug', 'state-only-commit', '--trace', 'state-only.jsonl']);
   const { code, stdout } = run(['spec', 'trace', 'state-only.jsonl', '--module', 'actor-state']);
   expect(code).toBe(1);
@@ -213,7 +212,7 @@ test('spec trace refuses a run that keeps half of a commit', { tags: 'full', tim
   expect(stdout).toMatch(/^✗ the run violates KelpieActorState!TransactionAtomicity in event \d+$/m);
 });
 
-describe('spec replay', { timeout: TIMEOUT_MS }, () => {
+describe('spec replay', () => {
   test('shows each step with its events, the violation, and where the correct runtime departs', { tags: 'full' }, () => {
     const { code, stdout, stderr } = run(['spec', 'replay', 'single-activation', 'RacyClaim']);
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });

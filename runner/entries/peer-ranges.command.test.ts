@@ -46,7 +46,7 @@ describe.each([
     });
     const ofVitest = ['vitest', '@vitest/coverage-v8', '@vitest/coverage-istanbul'].map((name) => `${name}@${vitest}`);
     project.install([...ofVitest, ...others, `${PGLITE}@${pglite}`, `pg@${devDependencies.pg}`, `undici@${devDependencies.undici}`]);
-  }, 600_000);
+  });
   afterAll(() => project.remove());
 
   test("simTest has Vitest's API", () => {

@@ -49,4 +49,4 @@ test('a command replaces what kelpie-dst has written, and a file that the user n
   expect(project.read('found/failures/01-assert-it-is-wrong.txt')).toBe(MINE);
   expect(project.shell('kelpie-dst shrink 1 --scenario ./one.sim.js --out named.json').code).toBe(1);
   expect(project.read('named.json')).toContain('kelpie-dst-case');
-}, 120_000);
+});

@@ -39,7 +39,7 @@ describe.skipIf(!hasChromium)('the page of a test', () => {
   let output = '';
   beforeAll(async () => {
     ({ output } = await shell('vitest run --config other.config.js'));
-  }, HOOK_MS_MAX);
+  });
   const pageOf = (id: string) => open(new RegExp(`See it in a browser: (\\S+/${id}-\\S+)`).exec(output)?.[1] ?? expect.fail(output));
 
   test("has Vitest's diff and its --config", async () => {

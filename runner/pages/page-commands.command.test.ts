@@ -46,7 +46,7 @@ describe.skipIf(!hasChromium)('the pages of a storm, after its directory was ren
     const storm = 'kelpie-dst storm --scenario ./pay.sim.js --seeds 60 --workers 1 --out found';
     expect((await shell(`BUG=1 DATABASE_URL=db.internal:5432/shop UNRELATED=1 ${storm}`)).code).toBe(1);
     renameSync(join(project.directory, 'found'), join(project.directory, "ann's storm"));
-  }, HOOK_MS_MAX);
+  });
 
   test.each(['file', 'http'] as const)('have commands that repeat the failure, over %s', async (over) => {
     const page = await open("ann's storm/index.html", { over });

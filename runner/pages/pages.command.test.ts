@@ -62,7 +62,7 @@ describe.skipIf(!hasChromium)('the page of a failure of Kelpie', { tags: 'full' 
   beforeAll(() => {
     const { code } = kelpie('replay', '28', '--scenario', 'kelpie-cluster', '--bug', 'racy-claim', '--html', 'race.html');
     expect(code).toBe(1);
-  }, HOOK_MS_MAX);
+  });
 
   test.each([
     { width: 1_440, height: 900, colorScheme: 'light' },
@@ -105,7 +105,7 @@ describe.skipIf(!hasChromium)('the page of a failure of Kelpie', { tags: 'full' 
 describe.skipIf(!hasChromium)('the page of a lost increment', () => {
   beforeAll(() => {
     expect(kelpie(`replay ${LOSING_SEED} --bug no-sync --html counter.html`).code).toBe(1);
-  }, HOOK_MS_MAX);
+  });
 
   test('follows causes, searches and filters', async () => {
     const page = await opened('counter.html');
@@ -283,7 +283,7 @@ describe.skipIf(!hasChromium)('the page of a workload', () => {
       project.write({ [`${name}.mjs`]: source(lost) });
       expect(kelpie('replay', '1', '--scenario', `./${name}.mjs`, '--html', `${name}.html`).code).toBe(code);
     }
-  }, HOOK_MS_MAX);
+  });
 
   test('opens with a lane for the failing node, and no label cut off at 1300 pixels', async () => {
     const page = await opened('lost.html', { width: 1_300 });

@@ -130,7 +130,7 @@ const REFUSAL = { status: expect.toBeOneOf([503, 504]), text: expect.stringMatch
 /** Only root may mount. */
 const canMount = process.getuid?.() === 0 && spawnSync('unshare', ['--mount', 'mount', '-t', 'tmpfs', 'tmpfs', tmpdir()]).status === 0;
 
-describe.skipIf(!canMount)('on a small disk', { timeout: 180_000 }, () => {
+describe.skipIf(!canMount)('on a small disk', () => {
   test('a node with 120 MB outlasts a disk that another file fills, with its log on it', { tags: 'full' }, async () => {
     const disk = await smallDisk(220);
     const node = await configuredNode();
@@ -299,7 +299,7 @@ describe.skipIf(!canMount)('on a small disk', { timeout: 180_000 }, () => {
   });
 });
 
-test.runIf(process.platform === 'linux')('a node serves within 32 GiB of address space', { tags: 'full', timeout: 60_000 }, async () => {
+test.runIf(process.platform === 'linux')('a node serves within 32 GiB of address space', { tags: 'full' }, async () => {
   const node = await configuredNode();
   const running = start('bash', '-c', `ulimit -v ${32 * MB}; ${node.command}`);
   await running.line('serving', (line) => line.includes('"msg":"serving"'), 30_000);

@@ -153,7 +153,7 @@ describe('kelpie-node', () => {
     }
     for (const actor of documents) expect(await client.invoke(actor, 'size', null)).toEqual(all);
     expect(node.lines.filter((line) => line.includes('deactivates actors early'))).not.toEqual([]);
-  }, 120_000);
+  });
 
   test('after SIGTERM a node stops gracefully, and another node serves its actors at once', { tags: 'full' }, async () => {
     const both = await cluster('stop', ['n1', 'n2'], { kelpie: { ...kelpie, leaseMicros: 30_000_000, leaseRenewMicros: 10_000_000 } });

@@ -124,6 +124,4 @@ function contract(start) {
 }
 
 describe('the simulated provider', { tags: 'slow' }, () => contract(simulatedServer));
-describe.skipIf(LLAMA_SERVER === undefined)('the server at KELPIE_DST_LLAMA_SERVER', { tags: 'full', timeout: 300_000 }, () =>
-  contract(() => LLAMA_SERVER),
-);
+describe.skipIf(LLAMA_SERVER === undefined)('the server at KELPIE_DST_LLAMA_SERVER', { tags: 'full' }, () => contract(() => LLAMA_SERVER));

@@ -51,8 +51,6 @@ const OPENING = 100;
 const SEEDS_MAX = 2_000;
 /** One client works on them one by one, and three processes may share a processor. */
 const OPERATIONS_MAX = 45;
-/** A case takes about three seconds on a busy machine. This limit is only for hangs. */
-const TEST_MILLIS_MAX = 60_000;
 /**
  * Every node gets actors, which stay until they are moved and may be moved again at once. Long limits keep nodes from being failed or
  * losing leases when three processes share two processors.
@@ -427,7 +425,7 @@ describe('the same workload without faults, simulated and on three real processe
 
   test.each(cases.slice(0, 2).map((run) => [label(inTurn(run)), inTurn(run)] as const))(
     'one client: every answer is the same (%s)',
-    { tags: 'full', timeout: TEST_MILLIS_MAX },
+    { tags: 'full' },
     async (_, run) => {
       const { simulated, real } = await onBoth(run);
       // The owner of an actor, and so whether it must be moved, depends on the first claim.
@@ -439,7 +437,6 @@ describe('the same workload without faults, simulated and on three real processe
 
   test.each(cases.slice(2).map((run) => [label(inAnyOrder(run)), inAnyOrder(run)] as const))(
     'several clients at once: the same operations succeed and end in the same ledgers (%s)',
-    { timeout: TEST_MILLIS_MAX },
     async (_, run) => {
       const { simulated, real } = await onBoth(run);
       const outcomes = (history: History): unknown =>

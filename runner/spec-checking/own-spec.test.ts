@@ -91,7 +91,7 @@ async function runs(isRacy: boolean): Promise<{ readonly verdict: string; readon
   }
 }
 
-describe('the runs of an own scenario', { timeout: 60_000 }, () => {
+describe('the runs of an own scenario', () => {
   test('follow an own spec, and are exported as modules that a model checker matches', async () => {
     expect(spec).toMatchObject({ module: 'Lock', states: 8 });
     const { verdict, check } = await runs(false);

@@ -13,9 +13,7 @@ async function recorded(bug?: string, id = 'kv-state-atomicity') {
   return simulated;
 }
 
-test('a violated invariant of a spec comes with the state of its latest instance', {
-  timeout: 60_000,
-}, async () => {
+test('a violated invariant of a spec comes with the state of its latest instance', async () => {
   const { run, trace } = await recorded('kv-write-through');
   const [violation] = run.violations;
   expect(violation?.spec).toMatch(/^KelpieActorState!/);

@@ -6,8 +6,6 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { UserProject } from '../fixtures/user-project.js';
 
 const TESTS = "ann's old tests";
-/** The setup runs Vitest, which takes longer than the default for hooks on a busy machine. */
-const SETUP_TIMEOUT_MS = 600_000;
 const project = new UserProject();
 afterAll(() => project.remove());
 
@@ -66,7 +64,7 @@ export default simulation('starts once', { faults: ['crash/kill'] }, async (sim)
     first = tested('{}').output;
     shell(after('Keep it', first));
     keeping = `{ seeds: 1, faults: 'none', ${/keep: \[.*\]/.exec(first)?.[0]} }`;
-  }, SETUP_TIMEOUT_MS);
+  });
 
   test('opens in replay', () => {
     const { code, output } = shell(after('Replay it', first));

@@ -22,7 +22,6 @@ import { loadEditedBuiltIn } from '../../runner/cases/built-in.js';
 import { editedBundle } from '../../runner/cases/edits/edited-bundle.js';
 import { SHARED_MODULES } from '../../runner/real-node/edited-kelpie.js';
 
-const TIMEOUT_MS = 60_000;
 const REPAIRED_SEEDS = scaled(15);
 const MAIN_SPECS = ['KelpieWAL', 'KelpieActorState', 'KelpieSingleActivation'];
 
@@ -89,7 +88,7 @@ it.each(mainOperators)('a bug violates the invariant that mirrors %s!%s', (modul
 
 for (const { id, repaired, scenarios: own = [] } of bugs) {
   if (repaired === undefined) continue;
-  it(`the code of ${id} passes without its defect`, { tags: 'slow', timeout: 2 * TIMEOUT_MS }, async () => {
+  it(`the code of ${id} passes without its defect`, { tags: 'slow' }, async () => {
     const edited = await loadEditedBuiltIn(repaired);
     for (const scenario of [...own, 'kelpie-cluster'].map((name) => find('scenario', edited.scenarios, name))) {
       for (let seed = 1; seed <= REPAIRED_SEEDS; seed++) {

@@ -7,9 +7,6 @@ import { mapping } from './mapping.js';
 
 const judge = await judgeOf(mapping);
 
-/** The state graph of a buggy model is explored once, and then cached on disk. */
-const GRAPH_TIMEOUT_MS = 120_000;
-
 const actor = 'a:1';
 const migration = 'm';
 const up = (node: string, token: number, stateVersion: number, decision: ClaimDecision = 'new'): Line[] => [
@@ -408,7 +405,7 @@ describe('events of migrations that the spec rejects:', () => {
       'claim.read: n1 has the placement but not the lease',
       'migrate.move: MoveDone',
     ],
-  ])('the bug %s: %s', { tags: 'full', timeout: GRAPH_TIMEOUT_MS }, async (variant, _, violates, eventLog, refusedAt, violatedAt) => {
+  ])('the bug %s: %s', { tags: 'full' }, async (variant, _, violates, eventLog, refusedAt, violatedAt) => {
     const bug = await buggyModel(mapping, variant, INVARIANTS);
     expect({
       violates: bug.violates,
@@ -418,10 +415,7 @@ describe('events of migrations that the spec rejects:', () => {
     }).toEqual({ violates, good: refusedAt, buggy: 'accepted', unviolated: violatedAt });
   });
 
-  test('the bug NoAbort, which no event shows: the actor stays stopped on the source', {
-    tags: 'full',
-    timeout: GRAPH_TIMEOUT_MS,
-  }, async () => {
+  test('the bug NoAbort, which no event shows: the actor stays stopped on the source', { tags: 'full' }, async () => {
     const aborted = [...up('A', 1, 0), prepare(), ...stop(), abort('transfer')];
     const bug = await buggyModel(mapping, 'NoAbort', INVARIANTS);
     expect({ violates: bug.violates, buggy: bug.judge(aborted), unviolated: bug.judgeWithoutViolation(aborted) }).toEqual({

@@ -278,7 +278,7 @@ describe('the embedded store', () => {
     await root.close();
   });
 
-  test('a version is deleted after five seconds of real time', { timeout: 20_000 }, async () => {
+  test('a version is deleted after five seconds of real time', async () => {
     const database = openAt(await folder());
     const [old, young] = [database.transaction(), database.transaction()];
     await old.getReadVersion();

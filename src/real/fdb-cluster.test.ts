@@ -40,7 +40,7 @@ if (clusterFile === undefined) {
     const { items } = await onCluster(clusterFile, (transaction) => transaction.getRange(FIRST, END, { limit: 1 }));
     if (items.length > 0) throw new Error(`the cluster of ${clusterFile} holds data; the contract clears all of it, so name an empty one`);
     return clear;
-  }, TEST_MILLIS_MAX);
+  });
 
   databaseContract('FoundationDB', {
     testMillisMax: TEST_MILLIS_MAX,

@@ -34,8 +34,6 @@ exec node $FLAGS "$CLI" "$@"
 const KELPIE_NODE = `#!/bin/sh
 exec node "$NODE" "$@"
 `;
-/** A storm and its shrinking on a machine with other work. */
-const SESSION_MILLIS_MAX = 600_000;
 
 /** A reader has an identity, which the machine of a test may lack. */
 const GIT = { GIT_CONFIG_GLOBAL: '/dev/null', GIT_AUTHOR_NAME: 'Reader', GIT_COMMITTER_NAME: 'Reader', EMAIL: 'reader@example.com' };
@@ -126,7 +124,7 @@ describe('sessions', () => {
   for (const page of pages) {
     const steps = stepsOf(join(root, page)).map((step) => (page === 'README.md' ? formOf(step) : step));
     if (!steps.some(({ kind }) => kind === 'command')) continue;
-    test.skipIf(lacksServer.has(page))(page, { timeout: SESSION_MILLIS_MAX, tags: fullUnless(!FULL_ONLY.includes(page)) }, () => {
+    test.skipIf(lacksServer.has(page))(page, { tags: fullUnless(!FULL_ONLY.includes(page)) }, () => {
       const cwd = makeProject();
       // So CI has a search and a replay on PostgreSQL with exactly the flags of V8 that users get.
       const flags = page === TUTORIAL ? [] : SHORT_LIVED;

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { packageRoot } from '../../runner/spec-checking/model-checkers/package-root.js';
 import { compiling } from './compile-check.js';
 
-test('only changes that the compiler accepts are mutants', { tags: 'slow', timeout: 120_000 }, () => {
+test('only changes that the compiler accepts are mutants', { tags: 'slow' }, () => {
   const file = 'src/core/time.ts';
   const end = readFileSync(`${packageRoot()}/${file}`, 'utf8').length;
   const changes = ['1', 'undefined', '2'].map((value) => ({

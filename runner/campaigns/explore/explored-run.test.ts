@@ -146,7 +146,7 @@ describe('what pruning and reduction leave out', () => {
   test.each([
     ['two clients of one register', ADDERS],
     ['three clients of two registers', APART],
-  ])('changes no outcome if an invariant reads all events: %s', { tags: 'slow', timeout: 120_000 }, async (_, operations) => {
+  ])('changes no outcome if an invariant reads all events: %s', { tags: 'slow' }, async (_, operations) => {
     const scenario = lab(operations, neverViolated());
     const everything = await search(scenario, false, false);
     expect(everything.outcomes.length).toBeGreaterThan(2);
@@ -170,7 +170,7 @@ describe('what pruning and reduction leave out', () => {
     expect(pruned.cut).toBeGreaterThan(0);
     expect(pruned.runs).toBeLessThan(everything.runs);
     expect(both.runs).toBeLessThan(pruned.runs);
-  }, 120_000);
+  });
 });
 
 test('a failure that needs a certain order is found, with at most one deviation from the default schedule', async () => {

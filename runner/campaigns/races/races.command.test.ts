@@ -72,7 +72,7 @@ const WITH_TICKET = COUNTS.replace('{', "{ ticket: ['POST', '/ticket'],");
 
 describe('a service with bugs', () => {
   let report: ReturnType<typeof races>;
-  beforeAll(() => void (report = races('service/desk.races.js', 'BUGS=1')), 600_000);
+  beforeAll(() => void (report = races('service/desk.races.js', 'BUGS=1')));
   const finding = (id: string) => report.findings.find((one: { id: string }) => one.id === id);
 
   test('has one finding for each, of its kind', { tags: 'full' }, () => {

@@ -13,15 +13,14 @@ import type { SharedStorm } from './shared-storm.js';
 const plan: Plan = { scenarios: ['bank'], profile: 'swarm', bug: null, from: 100, seeds: 5, shard: { index: 1, of: 1 } };
 const result = (position: number): SeedResult => passedAt(position, 100 + position);
 const always = (): boolean => true;
-const MS_MAX = 60_000;
 const NAME = hasRedis ? 'with a redis-server' : 'SKIPPED, since no redis-server can be started here (Debian: apt install redis-server)';
 
-describe.skipIf(!hasRedis)(NAME, { timeout: MS_MAX }, () => {
+describe.skipIf(!hasRedis)(NAME, () => {
   let server: RedisServer;
   beforeAll(async () => {
     server = await startRedis();
-  }, MS_MAX);
-  afterAll(() => server.kill(), MS_MAX);
+  });
+  afterAll(() => server.kill());
 
   let looking: Redis;
   const machines: SharedStorm[] = [];

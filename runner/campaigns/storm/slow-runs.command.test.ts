@@ -36,20 +36,20 @@ async function signalled(signal, out) {
 
 const reportOf = (out) => JSON.parse(project.shell(`kelpie-dst report ${out} --json 2>/dev/null`).output);
 
-test.each(['SIGINT', 'SIGKILL'])('the log has a failing seed at once, and %s does not lose it', { timeout: 120_000 }, async (signal) => {
+test.each(['SIGINT', 'SIGKILL'])('the log has a failing seed at once, and %s does not lose it', async (signal) => {
   expect(await signalled(signal, signal)).toMatch(/seed 2 failed: .*the tally is wrong\n {2}npx kelpie-dst run .*--seed 2\n/);
   const { failed, passed } = reportOf(signal);
   // A kill may come before the determinism check of seed 0.
   expect([failed, signal === 'SIGINT' ? [2] : [1, 2]]).toEqual([1, expect.arrayContaining([passed])]);
 });
 
-test('the budget ends a seed that is under way, and names it', { timeout: 120_000 }, () => {
+test('the budget ends a seed that is under way, and names it', () => {
   const { output } = project.shell(`kelpie-dst ${STORM.replace('8', '1')} --from 3 --budget 2s --out bounded`);
   expect(output).toMatch(/still running.*\n.*--seed 3\n/);
   expect(JSON.parse(project.read('bounded/report.json'))).toMatchObject({ stopped: 'budget', seeds: 0 });
 });
 
-test('a logged command needs only another verb', { timeout: 120_000 }, () => {
+test('a logged command needs only another verb', () => {
   const flags = '--scenario ./wrong.sim.js --seed 2 --profile all --strategy pos --sim-time 3s --hang-timeout 30s';
   const ran = project.shell(`kelpie-dst run ${flags} --no-explain`).output;
   const [, hash] = /\b([\da-f]{16})\b/.exec(project.shell(`kelpie-dst run ${flags} --json`).output.split('"traceHash"')[1]);
@@ -61,7 +61,7 @@ test('a logged command needs only another verb', { timeout: 120_000 }, () => {
   expect(JSON.parse(project.read('small.json')).case.profile).toBe('all');
 });
 
-test('results that wait for TLC outlast a kill, but pass only when they have run again', { timeout: 120_000 }, () => {
+test('results that wait for TLC outlast a kill, but pass only when they have run again', () => {
   const storm = 'kelpie-dst storm --scenario ./slow.sim.js --seeds 2 --workers 1 --out waiting';
   project.shell(`${storm} && rm waiting/report.json`);
   const lines = project.read('waiting/results.jsonl').trim().split('\n');

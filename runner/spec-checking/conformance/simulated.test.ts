@@ -35,7 +35,7 @@ const wrong: Mapping = {
     }),
 };
 
-describe('conformance', { timeout: 120_000 }, () => {
+describe('conformance', () => {
   test('does not change a run, with or without a divergence', { tags: 'slow' }, async () => {
     const runs: SimulatedCase[] = [];
     for (const parts of [catalogue, without, { ...catalogue, mappings: [wrong] }]) runs.push(await simulated(1, parts));
@@ -90,7 +90,7 @@ const MUTANTS = [
 /** Not every seed makes the calls that show a bug. */
 const MUTANT_SEEDS = 12;
 
-describe('a bug of the runtime', { timeout: 120_000 }, () => {
+describe('a bug of the runtime', () => {
   test.each(MUTANTS)('$bug is found by the spec $module alone', async ({ bug, scenario: id, module, seen, expected }) => {
     const found = { ...find('scenario', catalogue.scenarios, id), invariants: [] };
     const parts: Catalogue = {

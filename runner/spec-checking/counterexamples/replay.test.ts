@@ -9,9 +9,6 @@ import { readSpecs, type Spec, type SpecConfig } from '../model-checkers/spec-ca
 import { knownBugOf, replaySpec, type SpecReplay } from './replay.js';
 import { players } from '../../../scenarios/counterexamples/index.js';
 
-/** One model check and two runs, on a machine that may be busy. */
-const TIMEOUT_MS = 60_000;
-
 const specs = readSpecs();
 
 function specOf(module: string): Spec {
@@ -62,7 +59,7 @@ const PAIRS: readonly (readonly [module: string, variant: string, departsAt: str
   ),
 ];
 
-describe.each(PAIRS)('%s/%s', { timeout: TIMEOUT_MS }, (module, variant, departsAt, why) => {
+describe.each(PAIRS)('%s/%s', (module, variant, departsAt, why) => {
   test('leads the runtime with the bug to the same violation, and the correct one to none', async () => {
     const { counterexample, buggy, shown, correct, faults } = await replay(module, variant);
     expect(faults).toEqual([]);
@@ -93,7 +90,7 @@ test('every action of a player exists in its module', { tags: 'full' }, () => {
   }
 });
 
-test('a counterexample with an action that the player does not have is rejected', { tags: 'full', timeout: TIMEOUT_MS }, async () => {
+test('a counterexample with an action that the player does not have is rejected', { tags: 'full' }, async () => {
   const spec = specOf('KelpieSingleActivation');
   const player = players.find((one) => one.module === spec.module);
   const [bug] = bugs;
@@ -104,10 +101,7 @@ test('a counterexample with an action that the player does not have is rejected'
   );
 });
 
-test('a known bug without a defect is reported: it does not follow the counterexample, or violates nothing', {
-  tags: 'full',
-  timeout: TIMEOUT_MS,
-}, async () => {
+test('a known bug without a defect is reported: it does not follow the counterexample, or violates nothing', { tags: 'full' }, async () => {
   const harmless = (config: string): typeof bugs => [
     { id: 'harmless', summary: 'no bug', spec: { module: 'KelpieSingleActivation', config }, edits: [] },
   ];
@@ -121,7 +115,7 @@ test('a known bug without a defect is reported: it does not follow the counterex
   ]);
 });
 
-test('two replays have the same events', { tags: 'full', timeout: TIMEOUT_MS }, async () => {
+test('two replays have the same events', { tags: 'full' }, async () => {
   const [first, second] = [await replay('KelpieSingleActivation', 'NoFencing'), await replay('KelpieSingleActivation', 'NoFencing')];
   expect(second.buggy.trace).toEqual(first.buggy.trace);
 });

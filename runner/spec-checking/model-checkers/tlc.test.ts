@@ -150,10 +150,7 @@ The second argument of %% is 0
   });
 });
 
-/** Java starts slowly on a busy machine. */
-const TLC_TIMEOUT_MS = 60_000;
-
-describe.skipIf(place === undefined)('TLC', { timeout: TLC_TIMEOUT_MS }, () => {
+describe.skipIf(place === undefined)('TLC', () => {
   const tlc = { ...tlcChecker(place), graph: (given, options) => tlcGraph(place, given, options) };
 
   checksSmallModels(tlc);

@@ -40,9 +40,6 @@ function instancesOf(actions: readonly (readonly [instance: string, action: stri
   return recorder.instances();
 }
 
-/** TLC needs a second to start, and more on a busy machine. */
-const TIMEOUT_MS = 60_000;
-
 const COMMIT = ['Activate', 'looks even', 'InvokeStart', 'CommitSend', 'CommitDone', 'looks idle'];
 const LOST = ['Activate', 'InvokeStart', 'CommitSend', 'CommitUnknown', 'ResolvedLost', 'Rollback', 'DeactivateStart', 'DeactivateDone'];
 
@@ -60,7 +57,7 @@ beforeAll(() => {
 const check = (instances: readonly RecordedInstance[], engine: 'embedded' | 'tlc'): Promise<TraceVerdict> =>
   checkTrace([{ spec, mapping, instances }], engine);
 
-describe.each(engines)('%s', { timeout: TIMEOUT_MS }, (engine) => {
+describe.each(engines)('%s', (engine) => {
   test('accepts what the spec allows, with all instances in one module', { tags: 'slow' }, async () => {
     const { rows, rejections, disagreements } = await check(instancesOf(both), engine);
     expect({ rejections, disagreements }).toEqual({ rejections: [], disagreements: [] });
@@ -77,7 +74,7 @@ describe.each(engines)('%s', { timeout: TIMEOUT_MS }, (engine) => {
   });
 });
 
-test('a rejection has the state before the step and the allowed steps', { timeout: TIMEOUT_MS }, async () => {
+test('a rejection has the state before the step and the allowed steps', async () => {
   const { rejections } = await check(instancesOf([...COMMIT, 'CommitDone'].map((action) => ['a', action])), 'embedded');
   const [rejection] = rejections;
   expect(rejection?.stop).toMatchObject({ matched: COMMIT.length, seen: { event: { index: COMMIT.length } } });
@@ -85,7 +82,7 @@ test('a rejection has the state before the step and the allowed steps', { timeou
   expect(rejection?.stop.allowed).toEqual(expect.arrayContaining(['Crash', 'DeactivateStart', 'Drop', 'InvokeStart']));
 });
 
-test('an observation without a step is rejected when its condition is false', { timeout: TIMEOUT_MS }, async () => {
+test('an observation without a step is rejected when its condition is false', async () => {
   const { rejections, disagreements } = await check(
     instancesOf(['Activate', 'InvokeStart', 'looks idle'].map((action) => ['a', action])),
     'embedded',
@@ -94,7 +91,7 @@ test('an observation without a step is rejected when its condition is false', { 
   expect(rejections).toMatchObject([{ stop: { matched: 2 } }]);
 });
 
-test('instances without an observation are not checked', { timeout: TIMEOUT_MS }, async () => {
+test('instances without an observation are not checked', async () => {
   const left = instancesOf([['a', 'too big']]);
   expect(left).toMatchObject([{ left: 'it has two heads', seen: [] }]);
   expect((await check(left, 'embedded')).rows).toEqual([]);

@@ -39,10 +39,7 @@ describe('for test states', () => {
   });
 });
 
-/** Exploring some thousand states, on a machine that may be busy. */
-const TIMEOUT_MS = 60_000;
-
-describe('for the states of the write-ahead log', { timeout: TIMEOUT_MS }, () => {
+describe('for the states of the write-ahead log', () => {
   const spec = readSpecs().find(({ module }) => module === 'KelpieWAL');
   let formulas: StateFormulas;
   let graph: StateGraph;
@@ -50,7 +47,7 @@ describe('for the states of the write-ahead log', { timeout: TIMEOUT_MS }, () =>
     if (spec === undefined) throw new Error('there is no KelpieWAL');
     graph = await embeddedChecker.graph(spec.good.model);
     formulas = new StateFormulas(graph);
-  }, TIMEOUT_MS);
+  });
 
   /** Whether the formula is true in exactly this many states, according to the engine. */
   test.each([

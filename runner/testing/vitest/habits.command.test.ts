@@ -42,7 +42,7 @@ describe('a failure', () => {
       .shell('KELPIE_FROM=500 vitest run failures')
       .output.split(/^ FAIL /m)
       .slice(1);
-  }, 120_000);
+  });
 
   test.each([
     ['diff', /seed 500, after 1 seed \(failed assertion\)[^]*^- +"cup",\n\+ +"mug",[^]*\| +expect\(lines\)/m],

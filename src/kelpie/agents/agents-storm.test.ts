@@ -17,7 +17,6 @@ const AGENTS = ['a1', 'a2', 'a3'];
 const ROUNDS = 8;
 /** A broken part shows in about one seed of four, and the first one ends the search. */
 const SEEDS_MAX = 80;
-const TIMEOUT_MS = 240_000;
 
 interface Findings {
   readonly broken: readonly string[];
@@ -222,7 +221,7 @@ describe('agents in simulated runs', () => {
     }
   });
 
-  test('violate one when the journal is not replayed', { tags: 'full', timeout: TIMEOUT_MS }, async () => {
+  test('violate one when the journal is not replayed', { tags: 'full' }, async () => {
     replace(
       Wal.prototype,
       'replay',
@@ -240,26 +239,22 @@ describe('agents in simulated runs', () => {
     expect(broken.join()).toContain('has not replayed');
   });
 
-  test(
-    'violate one when idempotency keys are kept only in memory',
-    async () => {
-      replace(
-        idempotency,
-        'IdempotencyLog',
-        () =>
-          class {
-            readonly #records = new Map<string, KeyRecord>();
-            find = (_, key) => Promise.resolve(this.#records.get(key));
-            store = (_, key, record) => Promise.resolve(void this.#records.set(key, record));
-            clearOthers = (kv) => kv.clear();
-          },
-      );
-      const broken: string[] = [];
-      for (let seed = 1; seed <= SEEDS_MAX && broken.length === 0; seed++) {
-        broken.push(...(await storm(seed)).broken);
-      }
-      expect(broken.length).toBeGreaterThan(0);
-    },
-    TIMEOUT_MS,
-  );
+  test('violate one when idempotency keys are kept only in memory', async () => {
+    replace(
+      idempotency,
+      'IdempotencyLog',
+      () =>
+        class {
+          readonly #records = new Map<string, KeyRecord>();
+          find = (_, key) => Promise.resolve(this.#records.get(key));
+          store = (_, key, record) => Promise.resolve(void this.#records.set(key, record));
+          clearOthers = (kv) => kv.clear();
+        },
+    );
+    const broken: string[] = [];
+    for (let seed = 1; seed <= SEEDS_MAX && broken.length === 0; seed++) {
+      broken.push(...(await storm(seed)).broken);
+    }
+    expect(broken.length).toBeGreaterThan(0);
+  });
 });

@@ -194,7 +194,7 @@ test('a new client leaves a node that refuses its connection at once', async () 
     onTestFinished(() => client.close());
     expect(await client.actor(File, 'a').size()).toBe(3);
   }
-}, 20_000);
+});
 
 describe('with TLS', () => {
   async function startWithTls() {
@@ -220,5 +220,5 @@ describe('with TLS', () => {
     const sockets = [at(0), at(3)].map((address) => connectTcp(address).on('error', () => undefined));
     await Promise.all(sockets.map((socket) => once(socket, 'connect')));
     expect(await node.stop()).toEqual({ kind: 'clean' });
-  }, 30_000);
+  });
 });

@@ -137,13 +137,13 @@ async function sweep(Store: typeof CheckpointStore): Promise<{ readonly cases: n
 }
 
 describe('crash sweep: the process dies at every step of saving four checkpoints', () => {
-  it('loses no acknowledged checkpoint and restores no torn one', { tags: 'slow', timeout: 60_000 }, async () => {
+  it('loses no acknowledged checkpoint and restores no torn one', { tags: 'slow' }, async () => {
     const { cases, broken } = await sweep(CheckpointStore);
     expect([...broken]).toEqual([]);
     expect(cases).toBeGreaterThan(2_000);
   });
 
-  it('detects a checkpoint that is named before it is complete', { tags: 'slow', timeout: 60_000 }, async () => {
+  it('detects a checkpoint that is named before it is complete', { tags: 'slow' }, async () => {
     const { broken } = await sweep(
       await storeWith(
         'const draft =',
@@ -159,7 +159,7 @@ describe('crash sweep: the process dies at every step of saving four checkpoints
     expect([...broken]).toContain('a torn one is visible');
   });
 
-  it('detects a name that is not durable', { tags: 'slow', timeout: 60_000 }, async () => {
+  it('detects a name that is not durable', { tags: 'slow' }, async () => {
     const { broken } = await sweep(await storeWith(DURABLE_RENAME, RENAME));
     expect([...broken]).toContain('acknowledged and lost');
   });

@@ -870,15 +870,12 @@ describe('crash sweep: the process dies at every step of a small workload, twice
     expect(cases).toBeGreaterThan(scaled(5_000));
     expect(tidied.cases).toBeGreaterThan(scaled(2_000));
     expect(filled.cases).toBeGreaterThan(scaled(1_000));
-  }, 120_000);
+  });
 
   // The second process works on data in the cache, which the power failure must not take away.
   const of = ['process', 'machine'] as const;
   for (const [what, workload] of Object.entries({ asking, tidying })) {
-    it(`violates none when the process dies, starts again, and then the power fails (${what})`, {
-      tags: 'full',
-      timeout: 120_000,
-    }, async () => {
+    it(`violates none when the process dies, starts again, and then the power fails (${what})`, { tags: 'full' }, async () => {
       const behaviours = ALL.slice(0, scaled(ALL.length));
       const anywhere = await sweep(Wal, { behaviours, seeds: 1, workload, of, second: 'every' });
       const afterwards = await sweep(Wal, { behaviours: ALL, seeds: scaled(10), workload, of, second: 'end' });
@@ -891,27 +888,27 @@ describe('crash sweep: the process dies at every step of a small workload, twice
   it('detects a log that does not sync', async () => {
     const { broken } = await sweep(await logWith(...editsOfBug('wal-no-fsync')), { behaviours: ['lose', 'mixed'], seeds: 1 });
     expect([...broken]).toContain('acknowledged and lost');
-  }, 60_000);
+  });
 
   it('detects ids that start again after a crash', async () => {
     const { broken } = await sweep(await logWith(...editsOfBug('wal-reused-id')), { behaviours: ['keep'], seeds: 1 });
     expect(broken.size).toBeGreaterThan(0);
-  }, 60_000);
+  });
 
   it('detects a replay that does nothing', async () => {
     const { broken } = await sweep(await logWith(...editsOfBug('wal-no-replay')), { behaviours: ['keep'], seeds: 1 });
     expect([...broken]).toContain('pending after replay');
-  }, 60_000);
+  });
 
   it('detects a look-up that is not atomic with its append', async () => {
     const original = 'const known = this.find(request.key);';
     const Log = await logWith({ file: 'wal/wal.ts', original, replacement: `${original} await undefined;` });
     const { broken } = await sweep(Log, { behaviours: ['keep'], seeds: 1 });
     expect([...broken]).toContain('applied twice under two ids');
-  }, 60_000);
+  });
 
   it('detects an operation that is marked complete before it is applied', async () => {
     const { broken } = await sweep(await logWith(...editsOfBug('wal-premature-complete')), { behaviours: ['keep'], seeds: 1 });
     expect([...broken]).toContain('acknowledged and not applied');
-  }, 60_000);
+  });
 });

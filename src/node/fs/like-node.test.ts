@@ -193,7 +193,7 @@ test.each<[Form, number]>([
   ['sync', 300],
   ['callback', 100],
   ['promise', 100],
-])('random calls in the %s form have the results and errors of Node', { timeout: 60_000 }, async (form, runs) => {
+])('random calls in the %s form have the results and errors of Node', async (form, runs) => {
   const steps = fc.array(anyStep, { minLength: 5, maxLength: 40 });
   await fc.assert(
     fc.asyncProperty(steps, fc.nat(), (calls, seed) => compare(form, calls, seed)),

@@ -30,7 +30,7 @@ const errorOf = (promise) =>
     ({ name }) => name,
   );
 
-test('an unmodified program finds it by its environment, and each seed repeats', { tags: 'slow', timeout: 60_000 }, async () => {
+test('an unmodified program finds it by its environment, and each seed repeats', { tags: 'slow' }, async () => {
   const seen = await resultOf(async (sim) => {
     const app = sim.host('app', './fixtures/client.js', { env: { AWS_REGION: 'eu-west-1' } });
     const cloud = sim.host('aws', aws({ buckets: ['files'], queues: ['jobs'], topics: ['news'] }));
@@ -304,7 +304,7 @@ test.each([
   [['service/aws-duplicate-message', 'service/aws-late-message'], 'jobs.fifo', []],
   [['service/aws-throttled'], 'jobs', ['SlowDown not done', 'ThrottlingException not done']],
   [['service/aws-error-after-write'], 'jobs', ['InternalError done', 'InternalFailure done']],
-])('%j on the queue %s gives %j', { tags: 'slow', timeout: 60_000 }, async (only, queue, expected) =>
+])('%j on the queue %s gives %j', { tags: 'slow' }, async (only, queue, expected) =>
   expect(await noticedUnder(only, queue)).toEqual(expected),
 );
 

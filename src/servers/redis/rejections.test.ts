@@ -83,7 +83,7 @@ async function realServer() {
   return { port: server.port, admin };
 }
 
-describe.skipIf(!hasRedis)(NAME, { tags: 'slow', timeout: 60_000 }, () => {
+describe.skipIf(!hasRedis)(NAME, { tags: 'slow' }, () => {
   test.each([
     ['OOM', 'allocate', (admin) => admin.config('SET', 'maxmemory', '1')],
     ['READONLY', 'write', (admin, port) => admin.replicaof('127.0.0.1', port)],
@@ -168,6 +168,6 @@ test.each([
   [['database/redis-loading', 'crash/kill'], { appendOnly: 'always' }, ['get LOADING', 'set LOADING']],
   [['database/redis-loading', 'crash/kill'], {}, []],
   [['database/redis-loading'], { appendOnly: 'always' }, []],
-])('%j on a server with %j gives %j', { tags: 'slow', timeout: 60_000 }, async (only, options, expected) =>
+])('%j on a server with %j gives %j', { tags: 'slow' }, async (only, options, expected) =>
   expect(await codesUnder(only, options)).toEqual(expected),
 );

@@ -127,7 +127,6 @@ const tally = { transactions: 0, committed: 0, conflicts: 0, unknownApplied: 0, 
 
 test('with any mixture of transactions and faults, the results equal a serial order of the applied transactions that respects real time', {
   tags: 'slow',
-  timeout: 60_000,
 }, async () => {
   await fc.assert(
     fc.asyncProperty(scenario, async ({ seed, clients, messages, operations }) => {

@@ -74,7 +74,7 @@ function randomSteps(random: Random, count: number): FileStep[] {
 const BEHAVIOURS: readonly (CrashBehaviour | undefined)[] = [undefined, 'mixed', 'lose', 'keep', 'tear', 'reorder', 'lose-names'];
 
 describe('data after a crash', () => {
-  test('is legal at every step of random programs, with every crash behaviour', { tags: 'slow', timeout: 90_000 }, async () => {
+  test('is legal at every step of random programs, with every crash behaviour', { tags: 'slow' }, async () => {
     const random = randomOf(1);
     let cases = 0;
     for (let program = 0; program < scaled(160); program++) {
@@ -145,7 +145,7 @@ describe('data after a crash', () => {
     ],
   };
   for (const [title, steps] of Object.entries(small)) {
-    test(`reaches every legal outcome of ${title}`, { timeout: 30_000 }, async () => {
+    test(`reaches every legal outcome of ${title}`, async () => {
       const legal = legalContents(steps);
       const missing = new Set(legal);
       expect(missing.size).toBeGreaterThan(3);

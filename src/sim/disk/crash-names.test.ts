@@ -112,7 +112,7 @@ describe('names after a crash', () => {
     expect([...outcomes]).toEqual(['early/()']);
   });
 
-  test('are legal at every step of random programs', { timeout: 30_000 }, async () => {
+  test('are legal at every step of random programs', async () => {
     const random = randomOf(2);
     let cases = 0;
     let outcomes = 0;

@@ -78,7 +78,7 @@ async function lossesOf(rules: LogRules, seeds: number): Promise<number> {
 const KILLS = scaled(3_000);
 
 describe('a small write-ahead log', () => {
-  test(`loses no acknowledged record in ${KILLS} kills when it syncs file and directory`, { timeout: 30_000 }, async () => {
+  test(`loses no acknowledged record in ${KILLS} kills when it syncs file and directory`, async () => {
     expect(await lossesOf({ syncFile: true, syncDirectory: true }, KILLS)).toBe(0);
   });
 

@@ -28,7 +28,7 @@ test('an endless poll ends the run early, and is named', async () => {
     expect.stringMatching(/^worker repeats its requests to queue without a wait\n.*"take"/),
   ]);
   expect(run.events).toBeLessThan(200_000);
-}, 60_000);
+});
 
 let client;
 const refused = () => new Promise((resolve) => connect(1, 'queue').on('error', resolve));
@@ -37,7 +37,7 @@ test.each([
   ['requests', (host, nth) => host.request('queue', nth % 2), /to queue .* such as: [01]\./],
   ['commands', () => (client ??= new Redis('redis://redis')).lpop('jobs'), /to redis .*lpop jobs/],
   ['connections', refused, /to queue .*a connection to port 1\./],
-])('a loop of %s that ends has a caveat', { timeout: 60_000 }, async (_, step, text) =>
+])('a loop of %s that ends has a caveat', async (_, step, text) =>
   expect(await runOf(repeating(2_500, step))).toMatchObject({ verdict: 'pass', spins: [expect.stringMatching(text)] }),
 );
 

@@ -65,13 +65,13 @@ beforeAll(async () => {
   [open, closed] = await Promise.all([startNode(first), startNode(second)]);
   openUrl = `http://127.0.0.1:${first.http?.port}`;
   closedUrl = `http://127.0.0.1:${second.http?.port}`;
-}, 60_000);
+});
 
 afterAll(async () => {
   await Promise.all([open.stop(), closed.stop()]);
   await peers.close();
   await rm(folder, { recursive: true });
-}, 60_000);
+});
 
 interface Answer {
   readonly status: number;

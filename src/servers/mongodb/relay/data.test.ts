@@ -40,5 +40,5 @@ describe.skipIf(!hasServer)('a large collection', () => {
       expect(pack(await find())).toBe(pack(ITEMS));
       expect(pack(await find({ limit: 1, showRecordId: true })) === record).toBe(keepsRecords);
     }
-  }, 120_000);
+  });
 });

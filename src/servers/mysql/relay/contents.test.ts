@@ -9,10 +9,7 @@ const ROWS = ROWS_SENT_MAX + 1;
 const SCHEMA = `create table t (k int primary key, v int); insert into t values ${Array.from({ length: ROWS }, (_, k) => `(${k}, 0)`).join()}`;
 
 describe.skipIf(!hasServer)('a very large table', () => {
-  test('shows only the rows that a trial has written, even if a client names the database later', {
-    tags: 'slow',
-    timeout: 120_000,
-  }, async () => {
+  test('shows only the rows that a trial has written, even if a client names the database later', { tags: 'slow' }, async () => {
     const relay = await startRelay(cacheDirectory());
     await relay.begin({ scripts: [{ name: 'the schema', sql: SCHEMA }] });
     const image = await relay.image();

@@ -16,7 +16,7 @@ describe.skipIf(!hasServer)('a large table', () => {
   let relay;
   beforeAll(async () => {
     relay = await startRelay(cacheDirectory());
-  }, 120_000);
+  });
   async function rowsOf(sql: string) {
     const result = await relay.query(sql, 'shop', { wallMicros: 1e15, random: 0 });
     expect(result.error, sql).toBeUndefined();
