@@ -4,8 +4,6 @@ import { counted } from './text.js';
 
 type Counted = Caveat & { readonly runs?: number };
 
-const literal = (text: string): string => text.replace(/[^\w ]/g, '\\$&');
-
 /** The part of its id that `other` has in place of one of `first`, if their texts differ in nothing else either. */
 function subjectOf(other: Caveat, first: Caveat): string | undefined {
   const [ours = [], theirs = []] = [first, other].map(({ id }) => id.split('/'));
@@ -17,8 +15,8 @@ function subjectOf(other: Caveat, first: Caveat): string | undefined {
   // A short name may also occur within other words.
   const pattern = first.text
     .split(own)
-    .map(literal)
-    .join(`(?:${literal(own)}|${literal(subject)})`);
+    .map((part) => RegExp.escape(part))
+    .join(`(?:${RegExp.escape(own)}|${RegExp.escape(subject)})`);
   return new RegExp(`^${pattern}$`).test(other.text) ? subject : undefined;
 }
 

@@ -1,5 +1,5 @@
 /** An actor runs one invocation at a time, and only while it is active. */
-import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
+import { localKey } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
@@ -49,8 +49,7 @@ export const lifecycleOrdering: CountingInvariant<EventBody> = {
           }
           case 'invoke.start': {
             const { actor, token, request } = body;
-            const activation = getOrInsert(
-              activations,
+            const activation = activations.getOrInsertComputed(
               localKey(event, actor, token),
               (): Activation => ({ phase: 'inactive', running: undefined, event: -1 }),
             );

@@ -1,5 +1,4 @@
 /** A deleted actor stays deleted until a commit writes it again. */
-import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
@@ -31,7 +30,7 @@ export const noResurrection: CountingInvariant<EventBody> = {
         ) {
           return undefined;
         }
-        const actor = getOrInsert(actors, body.actor, () => ({ deleting: new Set<string>(), deletedBy: undefined, token: 0 }));
+        const actor = actors.getOrInsertComputed(body.actor, () => ({ deleting: new Set<string>(), deletedBy: undefined, token: 0 }));
         switch (body.type) {
           case 'commit.start':
             if (body.stateDeleted) actor.deleting.add(body.commit);

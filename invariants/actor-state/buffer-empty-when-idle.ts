@@ -2,7 +2,7 @@
  * The write buffer of an actor is in use only while code of the actor runs, and a commit contains exactly the writes of its own invocation.
  * Code runs during an invocation, and as a hook during activation and deactivation.
  */
-import { actorOf, getOrInsert, localKey } from '../bookkeeping/event-keys.js';
+import { actorOf, localKey } from '../bookkeeping/event-keys.js';
 import { listed } from '../bookkeeping/message-text.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
@@ -50,7 +50,7 @@ export const bufferEmptyWhenIdle: CountingInvariant<EventBody> = {
         if (body.type === 'activate.load') tokens.set(localKey(event, body.actor), body.token);
         const token = 'token' in body && typeof body.token === 'number' ? body.token : tokens.get(localKey(event, actor));
         if (token === undefined) return undefined;
-        const activation = getOrInsert(activations, localKey(event, actor, token), () => ({
+        const activation = activations.getOrInsertComputed(localKey(event, actor, token), () => ({
           runs: 'hook' as const,
           deactivating: false,
           written: new Map<string, number>(),

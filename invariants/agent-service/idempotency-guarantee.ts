@@ -2,7 +2,7 @@
  * Once an operation on an agent has used an idempotency key, the key stays known, whatever crashes. So no repetition takes effect again.
  */
 import { AGENT_EFFECT_TYPES, AgentEffectTracker } from '../bookkeeping/agent-effects.js';
-import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
+import { localKey } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
@@ -20,7 +20,7 @@ export const idempotencyGuarantee: CountingInvariant<EventBody> = {
       { applied: { readonly commit: string; readonly event: number } | undefined; readonly tried: Set<string> }
     >();
     const keyed = (actor: string, key: string) =>
-      getOrInsert(used, `${actor} ${key}`, () => ({
+      used.getOrInsertComputed(`${actor} ${key}`, () => ({
         applied: undefined as { readonly commit: string; readonly event: number } | undefined,
         tried: new Set<string>(),
       }));

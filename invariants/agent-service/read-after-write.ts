@@ -1,6 +1,6 @@
 /** A read of an agent returns its last committed change. */
 import { AGENT_EFFECT_TYPES, AgentEffectTracker, stampOf } from '../bookkeeping/agent-effects.js';
-import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
+import { localKey } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
@@ -31,7 +31,7 @@ export const readAfterWrite: CountingInvariant<EventBody> = {
         const body = bodyOf(event);
         const { commit, effect } = effects.observe(event) ?? {};
         if (commit !== undefined && effect?.after !== undefined) {
-          const agent = getOrInsert(agents, effect.actor, (): Agent => ({ possible: new Set([null]), token: 0, commit: -1 }));
+          const agent = agents.getOrInsertComputed(effect.actor, (): Agent => ({ possible: new Set([null]), token: 0, commit: -1 }));
           // The fence rejects the commits of older activations.
           if (commit.token < agent.token && commit.fate === 'open') return undefined;
           agent.commit = event.index;
@@ -40,7 +40,7 @@ export const readAfterWrite: CountingInvariant<EventBody> = {
           return undefined;
         }
         if (body.type === 'activate.load') {
-          const agent = getOrInsert(agents, body.actor, (): Agent => ({ possible: new Set([null]), token: 0, commit: -1 }));
+          const agent = agents.getOrInsertComputed(body.actor, (): Agent => ({ possible: new Set([null]), token: 0, commit: -1 }));
           agent.token = Math.max(agent.token, body.token);
           tokens.set(localKey(event, body.actor), body.token);
           return undefined;

@@ -5,7 +5,7 @@
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { COMMIT_TYPES, type Commit, CommitTracker } from './commits.js';
-import { getOrInsert, localKey } from './event-keys.js';
+import { localKey } from './event-keys.js';
 
 export interface AgentEffect {
   readonly actor: string;
@@ -69,6 +69,6 @@ export class AgentEffectTracker {
   }
 
   #effect(event: TraceEvent, actor: string, request: string | null): AgentEffect {
-    return getOrInsert(this.#running, localKey(event, actor, request ?? ''), () => ({ actor, key: undefined, after: undefined }));
+    return this.#running.getOrInsertComputed(localKey(event, actor, request ?? ''), () => ({ actor, key: undefined, after: undefined }));
   }
 }

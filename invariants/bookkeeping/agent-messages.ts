@@ -4,7 +4,7 @@
  */
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { getOrInsert, localKey } from './event-keys.js';
+import { localKey } from './event-keys.js';
 
 type Bodies = Extract<EventBody, { readonly type: 'message.accept' | 'message.end' }>;
 
@@ -41,7 +41,7 @@ export class AgentMessages {
         return;
       case 'message.accept':
       case 'message.end':
-        getOrInsert(this.#running, localKey(event, body.actor, body.request ?? ''), () => []).push(body);
+        this.#running.getOrInsertComputed(localKey(event, body.actor, body.request ?? ''), () => []).push(body);
         return;
       case 'commit.start': {
         if (this.#running.size === 0) return;
@@ -51,7 +51,7 @@ export class AgentMessages {
         this.#running.delete(invocation);
         const records = bodies.map((one): MessageRecord => ({ body: one, since: event.index, certainSince: Number.POSITIVE_INFINITY }));
         this.#commits.set(`${body.actor} ${body.commit}`, records);
-        const known = getOrInsert(this.#records, body.actor, () => new Set<MessageRecord>());
+        const known = this.#records.getOrInsertComputed(body.actor, () => new Set<MessageRecord>());
         for (const record of records) known.add(record);
         return;
       }

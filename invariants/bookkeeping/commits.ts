@@ -1,7 +1,6 @@
 /** The commits of each actor and their outcomes. `stateVersion` numbers the commits of an actor, so it also names the predecessor. */
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { getOrInsert } from './event-keys.js';
 
 export interface Commit {
   readonly commit: string;
@@ -29,7 +28,7 @@ export class CommitTracker {
   readonly #actors = new Map<string, Map<string, Commit>>();
 
   of(actor: string): ReadonlyMap<string, Commit> {
-    return getOrInsert(this.#actors, actor, () => new Map<string, Commit>());
+    return this.#actors.getOrInsertComputed(actor, () => new Map<string, Commit>());
   }
 
   /** Returns the commit that this event starts or decides. */
@@ -40,7 +39,7 @@ export class CommitTracker {
         const { actor, commit: name, request, token, stateVersion } = body;
         const state = body.state !== null || body.stateDeleted ? body.state : 'unchanged';
         const commit: Commit = { commit: name, request, token, stateVersion, state, fate: 'open', version: -1, event: event.index };
-        getOrInsert(this.#actors, actor, () => new Map<string, Commit>()).set(name, commit);
+        this.#actors.getOrInsertComputed(actor, () => new Map<string, Commit>()).set(name, commit);
         return { actor, commit };
       }
       case 'commit.done':

@@ -1,16 +1,6 @@
-/** Keys under which checkers file what events say, and the look-up that creates missing entries. */
+/** Keys under which checkers file what events say. */
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
-
-/** The value under a key. A missing one is created first. */
-export function getOrInsert<Key, Value>(map: Map<Key, Value>, key: Key, create: () => Value): Value {
-  let value = map.get(key);
-  if (value === undefined) {
-    value = create();
-    map.set(key, value);
-  }
-  return value;
-}
 
 /** Names one incarnation of a process, in messages too. */
 export const incarnationOf = ({ node, incarnation }: Pick<TraceEvent, 'node' | 'incarnation'>): string =>

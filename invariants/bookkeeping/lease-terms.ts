@@ -5,7 +5,6 @@
  */
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { getOrInsert } from './event-keys.js';
 
 export const LEASE_TERM_TYPES = [
   'claim.commit',
@@ -61,6 +60,6 @@ export class LeaseTermTracker {
   }
 
   #term(actor: string, token: number): Term {
-    return getOrInsert(this.#terms, `${actor} ${token}`, () => ({ leaseVersion: GRANTED, started: undefined, judged: undefined }));
+    return this.#terms.getOrInsertComputed(`${actor} ${token}`, () => ({ leaseVersion: GRANTED, started: undefined, judged: undefined }));
   }
 }

@@ -4,7 +4,6 @@
  */
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { getOrInsert } from './event-keys.js';
 
 export interface Grant {
   readonly token: number;
@@ -43,7 +42,7 @@ export class PlacementTracker {
   readonly #actors = new Map<string, ActorPlacements>();
 
   of(actor: string): ActorPlacements {
-    return getOrInsert(this.#actors, actor, () => ({ grants: [], removals: new Map() }));
+    return this.#actors.getOrInsertComputed(actor, () => ({ grants: [], removals: new Map() }));
   }
 
   /** Returns what this event adds to the record. */

@@ -4,7 +4,6 @@
  */
 import type { NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { getOrInsert } from './event-keys.js';
 
 export const PROCESS_ENDS = ['kill', 'exit', 'crash'] as const;
 
@@ -26,8 +25,8 @@ export class PerProcess<State> {
 
   /** The state of the process that has emitted this event. */
   of({ node, incarnation }: Process): State {
-    const incarnations = getOrInsert(this.#states, node, () => new Map<number, State>());
-    return getOrInsert(incarnations, incarnation, this.#create);
+    const incarnations = this.#states.getOrInsertComputed(node, () => new Map<number, State>());
+    return incarnations.getOrInsertComputed(incarnation, () => this.#create());
   }
 
   /** Forgets the process that ends with this event, and returns its state. A check that never reads `values` need not call this. */

@@ -4,7 +4,6 @@
  */
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { getOrInsert } from './event-keys.js';
 
 /** Checksums of the stored values; null means that nothing is stored. */
 export interface Content {
@@ -110,7 +109,9 @@ export class StoreContents {
         this.#actor(body.actor).buffers.set(body.token, emptyBuffer(true));
         return undefined;
       case 'kv.write':
-        getOrInsert(this.#actor(body.actor).buffers, body.token, emptyBuffer).writes.set(body.key, body.value);
+        this.#actor(body.actor)
+          .buffers.getOrInsertComputed(body.token, () => emptyBuffer())
+          .writes.set(body.key, body.value);
         return undefined;
       case 'commit.start': {
         const actor = this.#actor(body.actor);
@@ -189,7 +190,7 @@ export class StoreContents {
   }
 
   #actor(name: string): ActorRecord {
-    return getOrInsert(this.#actors, name, () => ({
+    return this.#actors.getOrInsertComputed(name, () => ({
       contents: [EMPTY],
       pending: [],
       buffers: new Map(),

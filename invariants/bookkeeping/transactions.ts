@@ -1,7 +1,7 @@
 /** Reads and writes of each open transaction. A transaction lasts for one attempt of an invocation. */
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { getOrInsert, localKey } from './event-keys.js';
+import { localKey } from './event-keys.js';
 
 export interface Transaction {
   /** Values by key, as first read from the store. */
@@ -28,7 +28,7 @@ export class TransactionTracker {
 
   /** The open transaction under this token. */
   of(event: TraceEvent, actor: string, token: number): Transaction {
-    return getOrInsert(this.#open, localKey(event, actor, token), () => ({
+    return this.#open.getOrInsertComputed(localKey(event, actor, token), () => ({
       reads: new Map(),
       writes: new Map(),
       events: new Map(),

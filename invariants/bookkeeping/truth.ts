@@ -7,7 +7,6 @@ import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf } from '../../src/kelpie/events/kelpie-events.js';
 import { type Aftermaths, type Cause, causesOfFault, causesOfPoint, causesOfTrouble } from './causes.js';
-import { getOrInsert } from './event-keys.js';
 import { PerProcess, PROCESS_ENDS } from './processes.js';
 
 export const TRUTH_TYPES = [
@@ -235,6 +234,6 @@ export class Truth {
 
   #note(cause: Cause, event: TraceEvent, untilMicros = event.at, node = cause === 'cluster-down' ? ANYWHERE : event.node): void {
     this.#ofRound.add(cause);
-    getOrInsert(this.#causes, cause, () => new Map()).set(node, { event, untilMicros });
+    this.#causes.getOrInsertComputed(cause, () => new Map()).set(node, { event, untilMicros });
   }
 }

@@ -6,7 +6,6 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { type ViolationDetails, type Count, type CountingChecker } from '../../src/core/invariant.js';
 import { DISK_TYPES, DiskTrust } from '../../src/kelpie/events/disk-trust.js';
-import { getOrInsert } from './event-keys.js';
 
 export interface WalEntry {
   readonly id: number;
@@ -57,7 +56,7 @@ export class WalTracker {
   }
 
   of(node: string): WalLog {
-    return getOrInsert(this.#logs, node, () => ({
+    return this.#logs.getOrInsertComputed(node, () => ({
       entries: new Map(),
       endedSilently: 0,
       removedSilently: 0,
@@ -84,12 +83,12 @@ export class WalTracker {
         return;
       case 'wal.replay':
         // Its append may have had no event.
-        getOrInsert(log.entries, body.id, () => ({ id: body.id, key: body.key, status: 'pending', event: event.index }));
+        log.entries.getOrInsertComputed(body.id, () => ({ id: body.id, key: body.key, status: 'pending', event: event.index }));
         log.newest = Math.max(log.newest, body.id);
         return;
       case 'wal.end':
         Object.assign(
-          getOrInsert(log.entries, body.id, (): WalEntry => ({ id: body.id, key: body.key, status: 'pending', event: event.index })),
+          log.entries.getOrInsertComputed(body.id, (): WalEntry => ({ id: body.id, key: body.key, status: 'pending', event: event.index })),
           { status: body.status, event: event.index },
         );
         log.newest = Math.max(log.newest, body.id);

@@ -3,7 +3,6 @@
  * direction, starting with joining. A member admits it, or it founds the cluster if there are no members, or it replaces an earlier
  * registration of the same node.
  */
-import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { type ViolationDetails, violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
@@ -41,7 +40,7 @@ export const joinAtomicity: CountingInvariant<EventBody> = {
   start() {
     const records = new Map<string, Registration>();
     const recordOf = (node: string, nodeLife: number): Registration =>
-      getOrInsert(records, `${node} ${nodeLife}`, () => ({ node, changes: [], wasActive: false }));
+      records.getOrInsertComputed(`${node} ${nodeLife}`, () => ({ node, changes: [], wasActive: false }));
     /** Versions at which the cluster was founded. */
     const foundings: { readonly node: string; readonly version: number }[] = [];
     /** Registrations that took part without evidence of their admission so far. */

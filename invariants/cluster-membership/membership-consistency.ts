@@ -1,5 +1,4 @@
 /** Only an active member is elected or acts as primary. */
-import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { type ViolationDetails, violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
@@ -34,7 +33,10 @@ export const membershipConsistency: CountingInvariant<EventBody> = {
         }
         if (body.type !== 'member.state' && body.type !== 'primary.elect') return undefined;
         const node = body.type === 'member.state' ? body.member : event.node;
-        const record = getOrInsert(records, `${node} ${body.nodeLife}`, (): Registration => ({ inactive: undefined, elected: undefined }));
+        const record = records.getOrInsertComputed(
+          `${node} ${body.nodeLife}`,
+          (): Registration => ({ inactive: undefined, elected: undefined }),
+        );
         if (body.type === 'primary.elect') record.elected = { version: body.version, term: body.term, event: event.index };
         else if (
           body.to !== 'joining' &&

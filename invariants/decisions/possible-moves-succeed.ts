@@ -3,7 +3,6 @@ import { type Checker, type Invariant, violationAt, type ViolationDetails } from
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { TRUTH_TYPES } from '../bookkeeping/truth.js';
 import { whileUndisturbed } from '../bookkeeping/undisturbed.js';
 
@@ -73,7 +72,7 @@ class PossibleMovesSucceedChecker implements Checker {
   }
 
   #actor(name: string): Actor {
-    return getOrInsert(this.#actors, name, () => ({ activeOn: undefined, openOrders: 0, movableAt: 0, obstacle: -1 }));
+    return this.#actors.getOrInsertComputed(name, () => ({ activeOn: undefined, openOrders: 0, movableAt: 0, obstacle: -1 }));
   }
 
   #ordered(event: TraceEvent, op: string, { book, to }: { readonly book?: string; readonly to?: NodeId }): undefined {

@@ -3,7 +3,6 @@
  * continue from this number without a gap.
  */
 import { COMMIT_TYPES, CommitTracker } from '../bookkeeping/commits.js';
-import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { counted } from '../bookkeeping/message-text.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { type ViolationDetails, violationAt, type CountingInvariant } from '../../src/core/invariant.js';
@@ -48,7 +47,7 @@ export const atomicCommit: CountingInvariant<EventBody> = {
           const { actor, token, stateVersion, state } = body;
           next.set(`${actor} ${token}`, stateVersion + 1);
           const states = possible(actor, stateVersion);
-          getOrInsert(known, actor, () => new Map<number, number | null>()).set(stateVersion, state);
+          known.getOrInsertComputed(actor, () => new Map<number, number | null>()).set(stateVersion, state);
           if (states !== undefined) this.comparisons++;
           if (states === undefined || states.has(state)) return undefined;
           return violationAt(

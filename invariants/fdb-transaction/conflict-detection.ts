@@ -3,7 +3,6 @@
  * versions.
  */
 import { COMMIT_TYPES, type Commit, CommitTracker } from '../bookkeeping/commits.js';
-import { getOrInsert } from '../bookkeeping/event-keys.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
@@ -22,7 +21,7 @@ export const conflictDetection: CountingInvariant<EventBody> = {
       observe(event) {
         const { actor, commit } = commits.observe(event) ?? {};
         if (actor === undefined || commit === undefined || commit.fate !== 'applied' || commit.version < 0) return undefined;
-        const chain = getOrInsert(chains, actor, () => []);
+        const chain = chains.getOrInsertComputed(actor, () => []);
         if (chain.includes(commit)) return undefined;
         // Most commits arrive in order.
         let at = chain.length;

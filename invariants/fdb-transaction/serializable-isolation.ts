@@ -4,7 +4,6 @@
  * declared lost is not part of the chain, so nobody may read its writes (Adya's aborted read).
  */
 import { COMMIT_TYPES, type Commit, CommitTracker } from '../bookkeeping/commits.js';
-import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { counted } from '../bookkeeping/message-text.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
@@ -46,8 +45,8 @@ export const serializableIsolation: CountingInvariant<EventBody> = {
         }
         const { actor, commit } = commits.observe(event) ?? {};
         if (actor === undefined || commit === undefined || commit.fate !== 'applied') return undefined;
-        const order = getOrInsert(orders, actor, () => new Map<number, Commit>());
-        const other = getOrInsert(order, commit.stateVersion, () => commit);
+        const order = orders.getOrInsertComputed(actor, () => new Map<number, Commit>());
+        const other = order.getOrInsertComputed(commit.stateVersion, () => commit);
         this.comparisons++;
         if (other.commit !== commit.commit) {
           return violationAt(

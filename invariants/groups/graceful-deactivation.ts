@@ -7,7 +7,7 @@
  * leave without an event. Such a call counts as answered. If the client sends the request again, it joins this call and does wait.
  */
 import { gracefulDeactivation } from '../actor-lifecycle/graceful-deactivation.js';
-import { actorOf, getOrInsert, localKey } from '../bookkeeping/event-keys.js';
+import { actorOf, localKey } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { type ViolationDetails, violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
@@ -66,7 +66,7 @@ export const gracefulWithoutTickets: CountingInvariant<EventBody> = {
         if (actor === undefined) return undefined;
         const key = localKey(event, actor);
         const deactivation = deactivations.get(key);
-        const calls = getOrInsert(returned, key, (): ReturnedCalls => ({ open: new Set(), answered: new Set() }));
+        const calls = returned.getOrInsertComputed(key, (): ReturnedCalls => ({ open: new Set(), answered: new Set() }));
         if (deactivation?.violation !== undefined && deactivation.violation.atMicros < event.at) {
           deactivations.delete(key);
           if (deactivation.settled.size < deactivation.waiting) return deactivation.violation;

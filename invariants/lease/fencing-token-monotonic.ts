@@ -3,7 +3,6 @@
  * read at an earlier version finds a newer token.
  */
 import type { TraceEvent } from '../../src/core/trace.js';
-import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { type ViolationDetails, violationAt, type CountingChecker, type Invariant } from '../../src/core/invariant.js';
 
@@ -26,7 +25,7 @@ export const fencingTokenMonotonic: Invariant<EventBody> = {
     // Several grants may share a version, so only different versions are compared.
     const judge = (event: TraceEvent, actor: string, token: number, version: number): ViolationDetails | undefined => {
       if (version < 0) return undefined;
-      const known = getOrInsert(ranges, actor, () => new Map<number, VersionRange>());
+      const known = ranges.getOrInsertComputed(actor, () => new Map<number, VersionRange>());
       for (const [other, { first, last, event: shown }] of known) {
         checker.comparisons++;
         const decreases = other > token ? first < version : other < token && last > version;
@@ -40,7 +39,7 @@ export const fencingTokenMonotonic: Invariant<EventBody> = {
           [shown],
         );
       }
-      const own = getOrInsert(known, token, () => ({ first: version, last: version, event: event.index }));
+      const own = known.getOrInsertComputed(token, () => ({ first: version, last: version, event: event.index }));
       own.event = event.index;
       own.first = Math.min(own.first, version);
       own.last = Math.max(own.last, version);

@@ -1,5 +1,4 @@
 /** A renewal takes effect only if its claim holds the lease at that version of the database. */
-import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { PLACEMENT_TYPES, PlacementTracker } from '../bookkeeping/placements.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { type ViolationDetails, violationAt, type CountingInvariant } from '../../src/core/invariant.js';
@@ -54,7 +53,7 @@ export const renewalRequiresOwnership: CountingInvariant<EventBody> = {
         const body = bodyOf(event);
         if (body.type === 'lease.renew') {
           const renewal = { token: body.token, node: event.node, version: body.version, event: event.index };
-          const own = getOrInsert(renewals, body.actor, () => new Map<number, Renewal>());
+          const own = renewals.getOrInsertComputed(body.actor, () => new Map<number, Renewal>());
           if ((own.get(body.token)?.version ?? -1) < body.version) own.set(body.token, renewal);
           return judge(body.actor, renewal);
         }

@@ -4,7 +4,7 @@
  */
 import { bodyOf } from '../../src/kelpie/events/kelpie-events.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
+import { localKey } from '../bookkeeping/event-keys.js';
 import { withoutIdsOfNodes } from '../bookkeeping/ids-of-nodes.js';
 import type { AnyBody } from '../programs/program-events.js';
 import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
@@ -100,7 +100,7 @@ class CountersAreTrueChecker implements Checker {
   }
 
   #attempt(event: TraceEvent, name: string, number: number, roundsWithoutEvent: number): ViolationDetails | undefined {
-    const attempts = getOrInsert(this.#attempts, localKey(event, name), () => ({ count: 0, highest: 0 }));
+    const attempts = this.#attempts.getOrInsertComputed(localKey(event, name), () => ({ count: 0, highest: 0 }));
     attempts.count += 1;
     attempts.highest = Math.max(attempts.highest, number);
     const rounds = (this.#rounds.get(name) ?? 1) + roundsWithoutEvent;

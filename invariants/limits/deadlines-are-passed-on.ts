@@ -5,7 +5,6 @@
 import { bodyOf } from '../../src/kelpie/events/kelpie-events.js';
 import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { withoutIdsOfNodes } from '../bookkeeping/ids-of-nodes.js';
 import type { AnyBody } from '../programs/program-events.js';
 import { withMargin } from '../bookkeeping/margin.js';
@@ -43,7 +42,7 @@ function withinTravel(boundMicros: Micros): CountingChecker {
     observe(event) {
       const body = bodyOf(event);
       if (!('request' in body) || typeof body.request !== 'string') return undefined;
-      const request = getOrInsert(requests, body.request, (): Request => ({ calls: 0 }));
+      const request = requests.getOrInsertComputed(body.request, (): Request => ({ calls: 0 }));
       if (body.type === 'client.invoke' || body.type === 'operation.resume') request.calls += 1;
       if (body.type === 'client.answer' && body.code === 'timeout') request.timedOut = event;
       const { calls, timedOut } = request;
@@ -71,12 +70,14 @@ function withinMeasuredTravel(): CountingChecker {
       const body = bodyOf(event);
       if (!('request' in body) || typeof body.request !== 'string') return undefined;
       if (body.type === 'client.invoke')
-        getOrInsert(journeys, body.request, (): Journey => ({ calls: 0, begunMicros: event.at, sent: new Map(), travelMicros: 0 })).calls +=
-          1;
+        journeys.getOrInsertComputed(
+          body.request,
+          (): Journey => ({ calls: 0, begunMicros: event.at, sent: new Map(), travelMicros: 0 }),
+        ).calls += 1;
       const journey = journeys.get(body.request);
       if (journey === undefined) return undefined;
       if (body.type === 'operation.resume') journey.calls += 1;
-      if (body.type === 'client.attempt' || body.type === 'forward') getOrInsert(journey.sent, body.to, () => event.at);
+      if (body.type === 'client.attempt' || body.type === 'forward') journey.sent.getOrInsertComputed(body.to, () => event.at);
       if (body.type === 'request.accept') journey.travelMicros += event.at - (journey.sent.get(event.node) ?? journey.begunMicros);
       if (body.type === 'client.answer' && body.code === 'timeout') journey.timedOut = event;
       const { calls, timedOut, travelMicros, begunMicros } = journey;

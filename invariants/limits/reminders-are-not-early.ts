@@ -6,7 +6,6 @@ import { CALENDAR_TYPES, CalendarTime } from '../bookkeeping/calendar-time.js';
 import type { Micros } from '../../src/core/ports.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { KNOB_MAXIMA } from '../bookkeeping/knob-maxima.js';
-import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 interface Setting {
@@ -42,12 +41,14 @@ export const remindersAreNotEarly: CountingInvariant<EventBody> = {
             if (body.how === 'wall-clock') settings.clear();
             return undefined;
           case 'reminder.set':
-            getOrInsert(settings, `${body.name} of ${body.actor}`, () => []).push({
-              ...body,
-              at,
-              skippedMicros: calendar.skippedMicros,
-              event: event.index,
-            });
+            settings
+              .getOrInsertComputed(`${body.name} of ${body.actor}`, () => [])
+              .push({
+                ...body,
+                at,
+                skippedMicros: calendar.skippedMicros,
+                event: event.index,
+              });
             return undefined;
           case 'reminder.fire': {
             const reminder = `${body.name} of ${body.actor}`;

@@ -2,7 +2,6 @@
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { type CountingInvariant, violationAt } from '../../src/core/invariant.js';
 import { limits, RETRY_PAUSE } from '../../src/kelpie/tuning.js';
 
@@ -28,7 +27,7 @@ export const retriesAreBounded: CountingInvariant<EventBody> = {
           return violationAt(event, `${body.actor} runs a call at most ${TRIES_MAX} times`, `it begins run ${body.tries}`);
         }
         if (body.type !== 'client.attempt') return undefined;
-        const first = getOrInsert(firstAttempts, body.request, () => event);
+        const first = firstAttempts.getOrInsertComputed(body.request, () => event);
         const micros = event.at - first.at;
         const allowed = QUICK_ATTEMPTS + Math.floor(micros / PAUSE_MICROS_MIN);
         if (body.attempt > 1) this.comparisons++;

@@ -1,7 +1,6 @@
 /**
  * After a migration an actor has everything that was committed before. The source sends the target the number of commits that it must find.
  */
-import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { counted } from '../bookkeeping/message-text.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
@@ -35,7 +34,7 @@ export const noStateLoss: CountingInvariant<EventBody> = {
         const body = bodyOf(event);
         if (body.type !== 'commit.done' && body.type !== 'migrate.transfer' && body.type !== 'activate.load') return undefined;
         const { actor, token, stateVersion } = body;
-        const { committed, transferred } = getOrInsert(actors, actor, () => ({ committed: new Map(), transferred: new Map() }));
+        const { committed, transferred } = actors.getOrInsertComputed(actor, () => ({ committed: new Map(), transferred: new Map() }));
         switch (body.type) {
           case 'commit.done':
             if (stateVersion >= (committed.get(token)?.commits ?? 0)) committed.set(token, { commits: stateVersion, event: event.index });

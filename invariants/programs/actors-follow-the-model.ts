@@ -6,7 +6,7 @@ import { type Checker, type Invariant, type Knobs, violationAt, type ViolationDe
 import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { STORE_DELAYS } from '../alarms/alarm.js';
-import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
+import { localKey } from '../bookkeeping/event-keys.js';
 import { KNOB_MAXIMA } from '../bookkeeping/knob-maxima.js';
 import { firstIdOf } from './flow.js';
 import { type ActorData, CORRUPTED, differs, type Expectation, hasWritten, isRetriable, NO_DATA } from './model.js';
@@ -428,9 +428,9 @@ class ModelChecker implements Checker {
     if (run.hasDrifted) return undefined;
     // A stale run of a reminder may rest on a setting that the model has never had.
     if (entry.is === 'onReminder' && 'mismatch' in run.judge()) return undefined;
-    const id = getOrInsert(this.#requestIds, run.serves, () => run.start.send?.call.requestId ?? request);
+    const id = this.#requestIds.getOrInsertComputed(run.serves, () => run.start.send?.call.requestId ?? request);
     if (id !== request) return wrong(`is ${id}, as in every attempt`);
-    const served = getOrInsert(this.#served, `${actor} ${request}`, () => run.serves);
+    const served = this.#served.getOrInsertComputed(`${actor} ${request}`, () => run.serves);
     return served === run.serves ? undefined : wrong(`differs from that of ${served}`);
   }
 }

@@ -8,7 +8,6 @@ import type { Micros, NodeId } from '../../src/core/ports.js';
 import { SECOND } from '../../src/core/time.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { limits, RETRY_PAUSE, TURN_WAIT_MICROS } from '../../src/kelpie/tuning.js';
-import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { endsProcess, isSameProcess } from '../bookkeeping/processes.js';
 import { recoveryMicros } from '../bookkeeping/recovery-time.js';
 import { DEADLINE_MICROS } from './model.js';
@@ -88,7 +87,7 @@ class CallsTakeTheirTimeChecker implements Checker {
     const body = anyBodyOf(event);
     if (!('actor' in body) || typeof body.actor !== 'string' || body.type.startsWith('lease.')) return this.#ofWorld(event, body);
     if (body.type === 'program.send')
-      getOrInsert(this.#actors, body.actor, () => ({
+      this.#actors.getOrInsertComputed(body.actor, () => ({
         calls: new Map(),
         runs: new Map(),
         losses: new Map(),

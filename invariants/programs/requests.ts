@@ -6,7 +6,6 @@
 import { violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { DRIFT_ONE_IN } from '../bookkeeping/node-settings.js';
 import { argumentOf, CORRUPTED, DEADLINE_MICROS, isRetriable, MISMATCH, rejectionBySender, responseWithoutProgram } from './model.js';
 import type { Call, Step } from './program.js';
@@ -101,9 +100,8 @@ export class Requests {
       act = caller.attempt.begins(event, content, caller.nextStep?.awaits);
       name = `call ${carried} of ${caller.serves}, to ${actor}`;
     }
-    const namesakes = getOrInsert(this.#requests, name, () => new Map<string, Request>());
-    const request = getOrInsert(
-      namesakes,
+    const namesakes = this.#requests.getOrInsertComputed(name, () => new Map<string, Request>());
+    const request = namesakes.getOrInsertComputed(
       caller === undefined ? `${call.operation} ${shown(argumentOf(call, carried) ?? null)}` : '',
       (): Request => ({ name, namesakes, firstSentMicros: event.at, allowed: new Map(), passedOn: new Set() }),
     );
@@ -111,7 +109,7 @@ export class Requests {
     if (response !== undefined) request.allowed.set(response, event.index);
     const { deadlineMicros = DEADLINE_MICROS } = call;
     const retriesUntil = by === 'client' ? event.at + deadlineMicros - Math.ceil(deadlineMicros / DRIFT_ONE_IN) : 0;
-    const copies = getOrInsert(this.#copies, carried, (): Send[] => []);
+    const copies = this.#copies.getOrInsertComputed(carried, (): Send[] => []);
     const sent: Send = {
       event: event.index,
       retriesUntil,
@@ -133,7 +131,7 @@ export class Requests {
   }
 
   allowForAll(actor: string, code: string): void {
-    getOrInsert(this.#sharedErrors, actor, () => new Set<string>()).add(thrown(code));
+    this.#sharedErrors.getOrInsertComputed(actor, () => new Set<string>()).add(thrown(code));
   }
 
   /** A run for this call, or for an earlier copy of it, has committed a change. */

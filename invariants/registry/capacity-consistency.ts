@@ -4,7 +4,6 @@
  * be placed (claimed at some time and not known to be released).
  */
 import type { TraceEvent } from '../../src/core/trace.js';
-import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { PLACED_TYPES, PlacedActors } from '../../src/kelpie/events/placed-actors.js';
 import { type ViolationDetails, violationAt, type CountingInvariant } from '../../src/core/invariant.js';
@@ -58,7 +57,7 @@ export const capacityConsistency: CountingInvariant<EventBody> = {
       comparisons: 0,
       observe(event) {
         const body = bodyOf(event);
-        const node = getOrInsert(nodes, event.node, empty);
+        const node = nodes.getOrInsertComputed(event.node, empty);
         const countMax = placed.observe(event);
         switch (body.type) {
           case 'node.register':

@@ -3,7 +3,6 @@
  * Only a new registration brings the node back. One renewal may have read the registry before the failure and succeed after it. Renewals of
  * a node follow each other, so a second one must not succeed.
  */
-import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
@@ -38,7 +37,7 @@ export const heartbeatStatusSync: CountingInvariant<EventBody> = {
         const { version } = body;
         const [node, nodeLife] = body.type === 'member.state' ? [body.member, body.nodeLife] : [event.node, current.get(event.node)];
         if (nodeLife === undefined) return undefined;
-        const record = getOrInsert(records, `${node} ${nodeLife}`, () => ({
+        const record = records.getOrInsertComputed(`${node} ${nodeLife}`, () => ({
           failed: undefined,
           failedBy: -1,
           last: { version: -1, what: '', event: -1 },

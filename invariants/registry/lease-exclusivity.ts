@@ -1,5 +1,4 @@
 /** A claim that was released, failed over or moved is not used any more. Otherwise two nodes could serve the actor. */
-import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { PLACEMENT_TYPES, PlacementTracker } from '../bookkeeping/placements.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
@@ -27,7 +26,7 @@ export const leaseExclusivity: CountingInvariant<EventBody> = {
         }
         let { actor, removal } = placements.observe(event) ?? {};
         if (body.type === 'commit.done') {
-          const commit = getOrInsert(commits, `${body.actor} ${body.token}`, () => ({
+          const commit = commits.getOrInsertComputed(`${body.actor} ${body.token}`, () => ({
             version: body.version,
             node: event.node,
             event: event.index,

@@ -1,5 +1,5 @@
 /** A node uses an actor only under a claim that was granted to its current incarnation. */
-import { getOrInsert, incarnationOf, localKey } from '../bookkeeping/event-keys.js';
+import { incarnationOf, localKey } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
@@ -17,7 +17,7 @@ export const registryPlacementConsistency: CountingInvariant<EventBody> = {
         const body = bodyOf(event);
         switch (body.type) {
           case 'claim.commit':
-            getOrInsert(granted, localKey(event, body.actor), () => new Set<number>()).add(body.token);
+            granted.getOrInsertComputed(localKey(event, body.actor), () => new Set<number>()).add(body.token);
             return undefined;
           case 'activate.load':
           case 'invoke.start':

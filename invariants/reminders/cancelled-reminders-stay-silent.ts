@@ -4,7 +4,6 @@
  */
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { COMMIT_TYPES, type Commit, CommitTracker } from '../bookkeeping/commits.js';
-import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
 /** A commit that removes or replaces a reminder. */
@@ -39,7 +38,7 @@ export const cancelledRemindersStaySilent: CountingInvariant<EventBody> = {
         if (body.type === 'reminder.write') {
           if (body.before === null || (body.why !== 'set' && body.why !== 'cancel')) return undefined;
           const request = `reminder/${body.name}/${body.before.plannedBy}`;
-          getOrInsert(removals, body.actor, () => []).push({ request, commit: body.commit });
+          removals.getOrInsertComputed(body.actor, () => []).push({ request, commit: body.commit });
           return undefined;
         }
         const { actor, commit } = commits.observe(event) ?? {};

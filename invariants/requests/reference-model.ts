@@ -4,7 +4,6 @@
  */
 import type { TraceValue } from '../../src/core/ports.js';
 import { canonical } from '../../src/core/trace.js';
-import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { type Agent, changed, newAgent } from './agent-model.js';
 import { futuresOf, isAnswer, plainTurn, requestOf, started, stepOf, UNSEEN_FAILURE } from './conversation.js';
 import { type Mismatch, mismatchOf } from './difference.js';
@@ -136,7 +135,7 @@ export class ReferenceModel {
     if (isOfModel && !(outcome.startsWith('status-2') && isFields(body) && isAnswer(body))) this.#unanswered.add(step.split('/')[0] ?? '');
     if (REJECTIONS.includes(outcome) && this.#shortenable.has(key)) return;
     if (WITHOUT_EFFECT.includes(outcome)) this.#spent.delete(step);
-    const known = getOrInsert(this.#responses, step, () => []);
+    const known = this.#responses.getOrInsertComputed(step, () => []);
     if (!known.some((one) => canonical(one) === canonical(response))) known.push(response);
   }
 
@@ -152,7 +151,7 @@ export class ReferenceModel {
       ...(this.#isOverHttp ? [{ step, outcome: UNSEEN_FAILURE, body: null }] : []),
     ];
     const futures = (this.#agents.get(id) ?? []).flatMap((agent) => futuresOf(agent, responsesTo));
-    for (const agent of futures) getOrInsert(this.#passed, stepOf(agent) ?? '', () => new Set<Agent>()).add(agent);
+    for (const agent of futures) this.#passed.getOrInsertComputed(stepOf(agent) ?? '', () => new Set<Agent>()).add(agent);
     return futures;
   }
 

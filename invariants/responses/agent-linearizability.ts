@@ -4,7 +4,6 @@
  * counts as a read of each agent.
  */
 import type { TraceValue } from '../../src/core/ports.js';
-import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { argumentOf, type ClientOperation, HISTORY_TYPES, historyChecker, resultOf } from '../bookkeeping/client-history.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import type { Invariant } from '../../src/core/invariant.js';
@@ -35,7 +34,7 @@ function creationsIn(operations: readonly ClientOperation[]): readonly { readonl
   for (const operation of operations) {
     if (operation.invocation.kind !== 'agent create') continue;
     const name = JSON.stringify([argumentOf(operation, 'agent'), argumentOf(operation, 'key') ?? operation.invocation.op]);
-    const group = getOrInsert(groups, name, () => ({ by: operation, call: operation.call }));
+    const group = groups.getOrInsertComputed(name, () => ({ by: operation, call: operation.call }));
     if (succeededBefore(operation, group.by)) group.by = operation;
     // A failure decides the outcome only if there is no other request.
     else if (group.by !== operation && group.by.response?.type === 'op.fail')

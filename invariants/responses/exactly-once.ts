@@ -1,5 +1,4 @@
 import { COMMIT_TYPES, CommitTracker } from '../bookkeeping/commits.js';
-import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 
@@ -36,7 +35,7 @@ export const exactlyOnce: CountingInvariant<EventBody> = {
         if (stale.has(key) || reads.has(`${actor} commit ${commit.commit}`)) return undefined;
         // An id is forgotten in skipped days. The owner of `renewals` judges the calls of reminders, whose effects are remembered for longer.
         if (skippedMicros - (commitOf.get(key)?.skippedMicros ?? 0) >= keptMicros / 2) commitOf.delete(key);
-        const first = getOrInsert(commitOf, key, () => ({ commit: commit.commit, event: event.index, skippedMicros }));
+        const first = commitOf.getOrInsertComputed(key, () => ({ commit: commit.commit, event: event.index, skippedMicros }));
         this.comparisons++;
         if (first.commit === commit.commit) return undefined;
         return violationAt(

@@ -5,7 +5,6 @@
  */
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 
 interface Request {
@@ -35,7 +34,7 @@ class ServedCallsDoNotRunAgainChecker implements Checker {
         return undefined;
       case 'client.invoke': {
         this.#repeated(body.request);
-        const actors = getOrInsert(this.#requests, body.request, () => new Map<string, Request>());
+        const actors = this.#requests.getOrInsertComputed(body.request, () => new Map<string, Request>());
         if (!actors.has(body.actor)) actors.set(body.actor, { first: 'sent', committed: undefined, acceptedBy: new Set() });
         return undefined;
       }

@@ -2,7 +2,6 @@
  * Each commit carries the number of commits that the actor has had, and each activation reports how many it found. An activation must find
  * at least those of all earlier claims, even if the store was hard to read.
  */
-import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { counted } from '../bookkeeping/message-text.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { type CountingInvariant } from '../../src/core/invariant.js';
@@ -22,7 +21,7 @@ export const activationFindsCommits: CountingInvariant<EventBody> = {
         const body = bodyOf(event);
         if (body.type !== 'commit.done' && body.type !== 'activate.load') return undefined;
         const { actor, token, stateVersion } = body;
-        const claims = getOrInsert(actors, actor, () => new Map());
+        const claims = actors.getOrInsertComputed(actor, () => new Map());
         if (body.type === 'commit.done') {
           if (stateVersion > (claims.get(token)?.commits ?? 0)) claims.set(token, { commits: stateVersion, event: event.index });
           return undefined;

@@ -3,7 +3,7 @@
  * effects on the world outside would mix with those of the next call. Only a node from which the actor is taken cannot prevent that.
  */
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { getOrInsert, incarnationOf } from '../bookkeeping/event-keys.js';
+import { incarnationOf } from '../bookkeeping/event-keys.js';
 import { endsProcess, PROCESS_ENDS } from '../bookkeeping/processes.js';
 import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 import type { TraceEvent } from '../../src/core/trace.js';
@@ -27,7 +27,8 @@ class OneCallAtATimeChecker implements Checker {
     if (endsProcess(event)) for (const codes of this.#running.values()) codes.delete(process);
     switch (body.type) {
       case 'invoke.end':
-        if (body.codeRuns === true) getOrInsert(this.#running, body.actor, () => new Map()).set(process, { event, token: body.token });
+        if (body.codeRuns === true)
+          this.#running.getOrInsertComputed(body.actor, () => new Map()).set(process, { event, token: body.token });
         return undefined;
       case 'invoke.code-end':
       case 'invoke.overrun':

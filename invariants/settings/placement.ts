@@ -5,7 +5,7 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { ROUNDS_TO_LEARN } from '../bookkeeping/members.js';
 import { STORE_DELAYS } from '../alarms/alarm.js';
-import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
+import { localKey } from '../bookkeeping/event-keys.js';
 import { count, type Rule, span } from '../tables/bounds.js';
 import { applied, forTypesOf, type Verdict } from '../tables/row.js';
 import { PERIODS, PLACEMENT, type Promises, WAITS, RETIRED } from './promises.js';
@@ -217,7 +217,7 @@ const silenceIsForgiven: Rule = {
           return silent(event, member);
         },
         'probe.placed'({ actor, candidates }, event) {
-          const known = getOrInsert(considered, localKey(event, actor.slice(0, actor.indexOf(':'))), () => new Set<NodeId>());
+          const known = considered.getOrInsertComputed(localKey(event, actor.slice(0, actor.indexOf(':'))), () => new Set<NodeId>());
           for (const { node } of candidates) {
             if (node !== event.node) known.add(node);
             lastConsidered.set(localKey(event, node), event.index);

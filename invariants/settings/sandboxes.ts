@@ -4,7 +4,7 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import type { SandboxState } from '../../src/kelpie/events/kelpie-events.js';
 import { PerProcess } from '../bookkeeping/processes.js';
 import { STORE_DELAYS } from '../alarms/alarm.js';
-import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
+import { localKey } from '../bookkeeping/event-keys.js';
 import { count, deadline, overdue, type Rule, span } from '../tables/bounds.js';
 import { ofFiles } from '../tables/file-sizes.js';
 import type { On, Verdict } from '../tables/row.js';
@@ -80,7 +80,7 @@ const idleSlotsAreUsed: Rule = {
     const pools = newPools();
     /** By node and actor: the later one of its wait's beginning and the last change of a slot. */
     const waits = new Map<NodeId, Map<string, TraceEvent>>();
-    const of = ({ node }: TraceEvent): Map<string, TraceEvent> => getOrInsert(waits, node, () => new Map());
+    const of = ({ node }: TraceEvent): Map<string, TraceEvent> => waits.getOrInsertComputed(node, () => new Map());
     const restart = (_: readonly Slot[], event: TraceEvent): undefined => {
       for (const actor of of(event).keys()) of(event).set(actor, event);
     };

@@ -3,7 +3,6 @@
  * events may come in any order. A former holder that releases the token of its successor leaves the registry without that holder.
  */
 import type { TraceEvent } from '../../src/core/trace.js';
-import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { PLACEMENT_TYPES, PlacementTracker } from '../bookkeeping/placements.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { type ViolationDetails, violationAt, type CountingInvariant } from '../../src/core/invariant.js';
@@ -56,7 +55,7 @@ export const consistentHolder: CountingInvariant<EventBody> = {
         if (body.type === 'claim.read') {
           const { actor, token, owner } = body;
           if (owner === null) return undefined;
-          const before = getOrInsert(reads, `${actor} ${token}`, () => ({ owner, event: event.index }));
+          const before = reads.getOrInsertComputed(`${actor} ${token}`, () => ({ owner, event: event.index }));
           this.comparisons++;
           if (before.owner !== owner) return differs(event, actor, token, before.owner, owner, before.event);
           const other = placements.of(actor).grants.find((grant) => grant.token === token && grant.node !== owner);

@@ -3,7 +3,7 @@
  * Reads and removals are compared by database version. A node that cannot activate an actor must release it. It may not renew the lease
  * again, except for a renewal that it had already sent, and so it cannot lose the lease either.
  */
-import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
+import { localKey } from '../bookkeeping/event-keys.js';
 import { PLACEMENT_TYPES, PlacementTracker, type Removal } from '../bookkeeping/placements.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
@@ -87,7 +87,7 @@ export const singleActivationPlacementConsistency: CountingInvariant<EventBody> 
         if (body.type === 'claim.read') {
           const { actor, token, owner, readVersion } = body;
           if (owner === null) return undefined;
-          const read = getOrInsert(placed, `${actor} ${token}`, () => ({ version: readVersion, node: owner, event: event.index }));
+          const read = placed.getOrInsertComputed(`${actor} ${token}`, () => ({ version: readVersion, node: owner, event: event.index }));
           if (readVersion > read.version) Object.assign(read, { version: readVersion, node: owner, event: event.index });
           const removal = placements.of(actor).removals.get(token);
           return removal === undefined ? undefined : judgeRemoval(actor, removal);

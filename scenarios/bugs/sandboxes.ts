@@ -22,8 +22,8 @@ export const sandboxBugs: readonly KelpieBug[] = [
     edits: [
       {
         file: 'sandboxes/snapshot.ts',
-        original: 'bytesToHex(sha256Of(bytes)) === digest',
-        replacement: 'bytesToHex(sha256Of(bytes))[0] === digest[0]',
+        original: 'sha256Of(bytes).toHex() === digest',
+        replacement: 'sha256Of(bytes).toHex()[0] === digest[0]',
       },
     ],
   },

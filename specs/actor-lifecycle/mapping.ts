@@ -7,7 +7,7 @@
  */
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { Mapping, Observation, SpecState, Instances } from '../../src/core/mapping.js';
-import { getOrInsert, type Projection, projectEvents, type BodyOf, stateIs, step } from '../projection.js';
+import { type Projection, projectEvents, type BodyOf, stateIs, step } from '../projection.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 
 const EVENT_TYPES = [
@@ -170,8 +170,8 @@ class Lifecycles implements Projection<Type> {
   }
 
   #activation(node: string, actor: string): Activation {
-    const ofNode = getOrInsert(this.#activations, node, () => new Map<string, Activation>());
-    return getOrInsert(ofNode, actor, () => ({
+    const ofNode = this.#activations.getOrInsertComputed(node, () => new Map<string, Activation>());
+    return ofNode.getOrInsertComputed(actor, () => ({
       instance: `${actor}@${node}`,
       claimLost: false,
       token: 0,

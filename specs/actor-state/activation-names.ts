@@ -1,6 +1,6 @@
 /** Finds the activation that an event belongs to. An event that fits none gets an instance of its own, in which the spec allows no step. */
 import type { NodeId } from '../../src/core/ports.js';
-import { type BodyOf, getOrInsert } from '../projection.js';
+import { type BodyOf } from '../projection.js';
 
 export const ACTIVATION_TYPES = [
   'activate.start',
@@ -43,8 +43,8 @@ export class ActivationNames {
 
   /** Undefined for an activation that has not loaded the actor, which is no step. */
   instanceOf(body: BodyOf<(typeof ACTIVATION_TYPES)[number] | 'kv.list'>, node: NodeId): string | undefined {
-    const actors = getOrInsert(this.#nodes, node, () => new Map<string, Local>());
-    const local = getOrInsert(actors, body.actor, (): Local => ({ instances: new Map(), commits: new Map(), loaded: undefined }));
+    const actors = this.#nodes.getOrInsertComputed(node, () => new Map<string, Local>());
+    const local = actors.getOrInsertComputed(body.actor, (): Local => ({ instances: new Map(), commits: new Map(), loaded: undefined }));
     let token: number | undefined;
     switch (body.type) {
       case 'activate.start':

@@ -5,7 +5,7 @@
 import type { NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { Mapping, Observation, Instances, SpecState } from '../../src/core/mapping.js';
-import { getOrInsert, type Projection, projectEvents, type BodyOf, stateIs, step } from '../projection.js';
+import { type Projection, projectEvents, type BodyOf, stateIs, step } from '../projection.js';
 import { STATE, StoredValues, type Value } from '../stored-values.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { ACTIVATION_TYPES, ActivationNames } from './activation-names.js';
@@ -83,8 +83,8 @@ class ActorStates implements Projection<Type> {
   observe(body: BodyOf<Type>, { node }: TraceEvent): void {
     const instance = this.#names.instanceOf(body, node);
     if (instance === undefined) return;
-    const memory = getOrInsert(this.#memories, instance, () => new Memory());
-    const stored = getOrInsert(this.#stored, body.actor, () => new StoredValues());
+    const memory = this.#memories.getOrInsertComputed(instance, () => new Memory());
+    const stored = this.#stored.getOrInsertComputed(body.actor, () => new StoredValues());
     const wrongValue = this.#compare(body, memory, stored);
     if (wrongValue === DEPOSED) this.#instances.see(instance, DEPOSED);
     const taken = body.type === 'commit.resolved' ? (body.applied ? RESOLVED_APPLIED : RESOLVED_LOST) : STEPS[body.type];

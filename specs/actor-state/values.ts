@@ -4,7 +4,7 @@ import type { NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { compareUtf8 } from '../../src/kelpie/storage/kv.js';
-import { type BodyOf, call, getOrInsert, Numbers, type Projection, projectEvents } from '../projection.js';
+import { type BodyOf, call, Numbers, type Projection, projectEvents } from '../projection.js';
 import { type ActorWrite, appliedCommitOf, DAMAGED, damagedActorOf, storeWitness, UNWITNESSED } from '../store-witness.js';
 import { ACTIVATION_TYPES, ActivationNames } from './activation-names.js';
 
@@ -170,11 +170,11 @@ class ActorStates implements Projection<Type> {
   }
 
   #storedOf(actor: string): Stored {
-    return getOrInsert(this.#stored, actor, () => new Stored());
+    return this.#stored.getOrInsertComputed(actor, () => new Stored());
   }
 
   #numbersOf(instance: string): Values {
-    return getOrInsert(this.#numbers, instance, () => new Values((key) => this.#steps.key(instance, key)));
+    return this.#numbers.getOrInsertComputed(instance, () => new Values((key) => this.#steps.key(instance, key)));
   }
 }
 

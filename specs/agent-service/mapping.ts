@@ -7,7 +7,6 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import type { Mapping, Observation, SpecState, Instances } from '../../src/core/mapping.js';
 import {
   valueAt,
-  getOrInsert,
   type Projection,
   projectEvents,
   hashOf,
@@ -198,7 +197,7 @@ class Agents implements Projection<Type> {
   }
 
   #agent(actor: string): Agent {
-    return getOrInsert(this.#agents, actor, () => ({
+    return this.#agents.getOrInsertComputed(actor, () => ({
       instance: actor,
       places: new Map(),
       keys: new Map(),

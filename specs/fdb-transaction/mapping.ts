@@ -8,17 +8,7 @@
  */
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { Mapping, Observation, SpecState, Instances } from '../../src/core/mapping.js';
-import {
-  valueAt,
-  orderOfTwo,
-  getOrInsert,
-  type Projection,
-  projectEvents,
-  type BodyOf,
-  isNewestHolder,
-  stateIs,
-  step,
-} from '../projection.js';
+import { valueAt, orderOfTwo, type Projection, projectEvents, type BodyOf, isNewestHolder, stateIs, step } from '../projection.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 
 const EVENT_TYPES = [
@@ -162,7 +152,7 @@ class Commits implements Projection<Type> {
   }
 
   #actor(name: string): Actor {
-    return getOrInsert(this.#actors, name, () => ({
+    return this.#actors.getOrInsertComputed(name, () => ({
       instance: name,
       commits: new Map(),
       buffers: new Map(),
@@ -174,7 +164,7 @@ class Commits implements Projection<Type> {
   }
 
   #buffer(actor: Actor, token: number): Buffer {
-    return getOrInsert(actor.buffers, token, emptyBuffer);
+    return actor.buffers.getOrInsertComputed(token, emptyBuffer);
   }
 
   /** A client without a pending commit. If both are free, `use` decides which one. */

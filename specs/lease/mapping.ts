@@ -8,7 +8,6 @@ import type { Mapping, Observation, Instances } from '../../src/core/mapping.js'
 import {
   valueAt,
   orderOfTwo,
-  getOrInsert,
   type Projection,
   projectEvents,
   type BodyOf,
@@ -110,7 +109,7 @@ class Leases implements Projection<Type> {
   }
 
   #lease(actor: string): Lease {
-    return getOrInsert(this.#leases, actor, () => ({ instance: actor, slots: new Map(), newest: 0, holder: '' }));
+    return this.#leases.getOrInsertComputed(actor, () => ({ instance: actor, slots: new Map(), newest: 0, holder: '' }));
   }
 
   #claimed(lease: Lease, node: string, token: number): void {

@@ -8,7 +8,6 @@ import type { Mapping, Observation, SpecState, Instances } from '../../src/core/
 import {
   valueAt,
   orderOfTwo,
-  getOrInsert,
   type Projection,
   projectEvents,
   type BodyOf,
@@ -162,8 +161,7 @@ class Actors implements Projection<Type> {
     if (body.type === 'boot') return restart(this.#instances, this.#actors.values(), node);
     if (body.type === 'sandbox.change') return this.#sandboxChanged(body, node);
     const actor = this.#actor(body.actor);
-    const pending = getOrInsert(
-      actor.pending,
+    const pending = actor.pending.getOrInsertComputed(
       node,
       (): PendingActivation => ({ claim: '', read: undefined, handover: false, token: 0, loaded: 0 }),
     );
@@ -221,7 +219,7 @@ class Actors implements Projection<Type> {
   }
 
   #actor(name: string): Actor {
-    return getOrInsert(this.#actors, name, () => ({
+    return this.#actors.getOrInsertComputed(name, () => ({
       instance: name,
       slots: new Map(),
       pending: new Map(),

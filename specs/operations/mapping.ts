@@ -1,7 +1,7 @@
 /** One instance for each operation that calls or records, until it has ended. Only its first effect is a step. */
 import type { Instances, Mapping, Observation } from '../../src/core/mapping.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { type BodyOf, getOrInsert, isNewestHolder, type Projection, projectEvents, step } from '../projection.js';
+import { type BodyOf, isNewestHolder, type Projection, projectEvents, step } from '../projection.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 
 const EVENT_TYPES = [
@@ -47,7 +47,10 @@ class Operations implements Projection<Type> {
   }
 
   observe(body: BodyOf<Type>, { node }: TraceEvent): void {
-    const actor = getOrInsert(this.#actors, body.actor, (): Actor => ({ newestToken: 0, node, running: undefined, operations: new Map() }));
+    const actor = this.#actors.getOrInsertComputed(
+      body.actor,
+      (): Actor => ({ newestToken: 0, node, running: undefined, operations: new Map() }),
+    );
     if (body.type === 'commit.done') return this.#tookEffect(this.#callers.get(`${body.actor} commit ${body.commit}`));
     // Any node may drop the operation of an actor that has no owner.
     if (body.type === 'operation.dropping') return this.#ordered(actor.operations.get(body.request));
@@ -114,7 +117,7 @@ class Operations implements Projection<Type> {
   /** The running operation. Its instance begins here, since most operations make no call. */
   #begun({ running, operations }: Actor, key: string): Operation | undefined {
     if (running === undefined) return undefined;
-    return getOrInsert(operations, running, () => {
+    return operations.getOrInsertComputed(running, () => {
       const operation = { instance: `operation ${++this.#count}, ${running} of ${key}`, hasEffect: false, mayHaveEnded: false };
       this.#see(operation, step('Start'));
       if ([...operations.values()].some((other) => other.isInCycle && !other.mayHaveEnded)) this.#giveWay(operation);

@@ -9,18 +9,7 @@ import type { EventBody, KelpieEvent } from '../../src/kelpie/events/kelpie-even
 import { PLACED_TYPES, PlacedActors } from '../../src/kelpie/events/placed-actors.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { Mapping, Observation, Instances } from '../../src/core/mapping.js';
-import {
-  valueAt,
-  orderOfTwo,
-  getOrInsert,
-  type Projection,
-  projectEvents,
-  hashOf,
-  type BodyOf,
-  contains,
-  stateIs,
-  step,
-} from '../projection.js';
+import { valueAt, orderOfTwo, type Projection, projectEvents, hashOf, type BodyOf, contains, stateIs, step } from '../projection.js';
 
 const EVENT_TYPES = [
   ...PLACED_TYPES,
@@ -184,7 +173,7 @@ class Registry implements Projection<Type> {
   }
 
   #node(name: string): Node {
-    return getOrInsert(this.#nodes, name, () => ({
+    return this.#nodes.getOrInsertComputed(name, () => ({
       name,
       registration: 0,
       registeredAt: -1,
@@ -197,7 +186,7 @@ class Registry implements Projection<Type> {
 
   /** The instance starts before the first claim is committed, so no node can have had the actor. */
   #actor(name: string, claimer: string): Actor {
-    return getOrInsert(this.#actors, name, () => {
+    return this.#actors.getOrInsertComputed(name, () => {
       const actor: Actor = { instance: name, slots: new Map(), free: [...orderOfTwo(PLACES, name)], newest: 0 };
       this.#assign(actor, this.#node(claimer));
       const others = [...this.#nodes.values()].filter((node) => node.registration > 0 && node.name !== claimer);

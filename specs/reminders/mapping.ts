@@ -4,7 +4,7 @@
  */
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { Instances, Mapping, Observation } from '../../src/core/mapping.js';
-import { type BodyOf, getOrInsert, isNewestHolder, type Projection, projectEvents, stateIs, step } from '../projection.js';
+import { type BodyOf, isNewestHolder, type Projection, projectEvents, stateIs, step } from '../projection.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 
 const EVENT_TYPES = [
@@ -53,7 +53,10 @@ class Reminders implements Projection<Type> {
   }
 
   observe(body: BodyOf<Type>, { node }: TraceEvent): void {
-    const actor = getOrInsert(this.#actors, body.actor, (): Actor => ({ newestToken: 0, node, refused: new Set(), reminders: new Map() }));
+    const actor = this.#actors.getOrInsertComputed(
+      body.actor,
+      (): Actor => ({ newestToken: 0, node, refused: new Set(), reminders: new Map() }),
+    );
     if (body.type === 'activate.load') {
       if (!isNewestHolder(actor, body.token)) return;
       actor.node = node;
@@ -95,7 +98,7 @@ class Reminders implements Projection<Type> {
   }
 
   #reminder(actor: Actor, { actor: key, name }: { readonly actor: string; readonly name: string }): Reminder {
-    return getOrInsert(actor.reminders, name, () => ({ instance: `${name} of ${key}`, commit: undefined }));
+    return actor.reminders.getOrInsertComputed(name, () => ({ instance: `${name} of ${key}`, commit: undefined }));
   }
 
   #endOf(actor: Actor, isMeant: (reminder: Reminder) => boolean, observation: Observation): void {

@@ -6,7 +6,7 @@
 import type { NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { Mapping, Observation, Instances } from '../../src/core/mapping.js';
-import { orderOfTwo, valueAt, getOrInsert, type Projection, projectEvents, type BodyOf, stateIs, step } from '../projection.js';
+import { orderOfTwo, valueAt, type Projection, projectEvents, type BodyOf, stateIs, step } from '../projection.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { withValues } from './values.js';
 
@@ -123,7 +123,7 @@ class Actors implements Projection<Type> {
   }
 
   #claimed(actor: string, node: NodeId, token: number): void {
-    const slots = getOrInsert(this.#actors, actor, (): Slot[] => []);
+    const slots = this.#actors.getOrInsertComputed(actor, (): Slot[] => []);
     const known = slots.find((one) => one.node === node);
     const overtaken = slots.some((one) => one.token > token);
     const slot = known ?? this.#assign(actor, slots, node);

@@ -3,7 +3,7 @@ import type { LoggedStep, ValueMapping, ValueSteps } from '../../src/core/mappin
 import type { NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { type BodyOf, call, getOrInsert, type Projection, projectEvents } from '../projection.js';
+import { type BodyOf, call, type Projection, projectEvents } from '../projection.js';
 import { type ActorWrite, appliedCommitOf, DAMAGED, damagedActorOf, storeWitness, UNWITNESSED } from '../store-witness.js';
 
 const EVENT_TYPES = [
@@ -145,7 +145,7 @@ class Activations implements Projection<Type> {
   }
 
   #actor(name: string, node: NodeId): Actor {
-    const actor = getOrInsert(this.#actors, name, () => new Actor());
+    const actor = this.#actors.getOrInsertComputed(name, () => new Actor());
     actor.nodes.add(node);
     this.#steps.name(node);
     return actor;

@@ -4,7 +4,6 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import type { DurableFile, Witness } from '../../src/core/witness.js';
 import { KelpieError } from '../../src/kelpie/values/errors.js';
 import { parseSegment, textChecksum, type WalRecord, type WalStatus } from '../../src/kelpie/wal/segment-format.js';
-import { getOrInsert } from '../projection.js';
 
 /**
  * An entry, with its status before and now. Null means that the disk does not have it. `payload` and `result` are checksums, which a stored
@@ -77,7 +76,10 @@ function entriesOf(records: readonly Summed[]): Map<string, Entry> {
       const { id, key } = record;
       byId.set(
         id,
-        getOrInsert(entries, `${id} ${checksum} ${key}`, (): Entry => ({ id, key, payload: checksum, status: 'pending', result: null })),
+        entries.getOrInsertComputed(
+          `${id} ${checksum} ${key}`,
+          (): Entry => ({ id, key, payload: checksum, status: 'pending', result: null }),
+        ),
       );
     } else Object.assign(byId.get(record.id) ?? {}, { status: record.status, result: checksum });
   }
@@ -88,7 +90,7 @@ export const diskWitness: Witness = () => {
   const logs = new Map<NodeId, DurableLog>();
   return {
     emitted: ({ node, body }, disk) =>
-      body.type.startsWith('wal.') ? { log: getOrInsert(logs, node, () => new DurableLog()).changes(disk()) } : undefined,
+      body.type.startsWith('wal.') ? { log: logs.getOrInsertComputed(node, () => new DurableLog()).changes(disk()) } : undefined,
   };
 };
 

@@ -7,7 +7,7 @@ import { DiskTrust } from '../../src/kelpie/events/disk-trust.js';
 import type { NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { Mapping, Observation, Instances, SpecState } from '../../src/core/mapping.js';
-import { getOrInsert, type Projection, projectEvents, hashOf, type BodyOf, stateIs, step } from '../projection.js';
+import { type Projection, projectEvents, hashOf, type BodyOf, stateIs, step } from '../projection.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { LOG_TYPES, LOST_DATA, withValues } from './values.js';
 
@@ -139,7 +139,7 @@ class Logs implements Projection<Type> {
   }
 
   #log(node: NodeId): Log {
-    return getOrInsert(this.#logs, node, () => ({
+    return this.#logs.getOrInsertComputed(node, () => ({
       node,
       pairs: [],
       slots: new Map(),

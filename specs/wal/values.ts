@@ -4,7 +4,7 @@ import type { NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { DiskTrust } from '../../src/kelpie/events/disk-trust.js';
 import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
-import { type BodyOf, call, getOrInsert, Numbers, type Projection, projectEvents } from '../projection.js';
+import { type BodyOf, call, Numbers, type Projection, projectEvents } from '../projection.js';
 import { diskWitness, type LogChange, logChangesOf } from './disk-witness.js';
 
 export const LOG_TYPES = [
@@ -81,7 +81,7 @@ class Logs implements Projection<Type> {
     if (!this.#disks.trusts(event.node)) return this.#steps.leave(instance, LOST_DATA);
     if (body.type === 'wal.cleanup') for (const key of body.keys) this.#removed.add(`${event.node} ${key}`);
     if (body.type === 'peer.call' && this.#removed.has(`${event.node} ${body.key}`)) return;
-    const numbers = getOrInsert(this.#numbers, event.node, () => new Numbers());
+    const numbers = this.#numbers.getOrInsertComputed(event.node, () => new Numbers());
     const nameOf: NameOf = (key) => this.#steps.key(instance, key);
     for (const alternatives of (logChangesOf(event) ?? []).flatMap((change) => diskSteps(change, numbers, nameOf)))
       this.#steps.take(instance, ...alternatives);

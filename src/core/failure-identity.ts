@@ -1,13 +1,16 @@
 /** The identity of a failure: its check, its place in the user's code, and the variable words of its message. Users store it, so it never changes. */
 import { sha256 } from '@noble/hashes/sha2.js';
-import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
+import { utf8ToBytes } from '@noble/hashes/utils.js';
 import { ANY_SCRIPT, messageForm, type Spelling, WORD } from './message-form.js';
 import type { Caveat, Violation } from './run.js';
 import { withoutSecrets } from './secrets/known-secrets.js';
 
 export const IDENTITY = /^[\da-f]{8}$/;
 
-export const shortDigest = (parts: readonly unknown[]): string => bytesToHex(sha256(utf8ToBytes(JSON.stringify(parts)))).slice(0, 8);
+export const shortDigest = (parts: readonly unknown[]): string =>
+  sha256(utf8ToBytes(JSON.stringify(parts)))
+    .toHex()
+    .slice(0, 8);
 
 /** A simulation may state one check for each host, under a name such as "east has every member". */
 export const withoutHosts = (check: string, hosts: readonly string[]): string =>

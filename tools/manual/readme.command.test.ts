@@ -51,7 +51,7 @@ function missingIn(output: string, lines: readonly string[]): readonly string[] 
   let from = 0;
   return lines.filter((line) => {
     if (line === '...') return false;
-    const parts = line.split('...').map((part) => part.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'));
+    const parts = line.split('...').map((part) => RegExp.escape(part));
     const pattern = new RegExp(`^${parts.join('.*')}$`);
     const at = printed.findIndex((one, index) => index >= from && pattern.test(one));
     if (at >= 0) from = at + 1;

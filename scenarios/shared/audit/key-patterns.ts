@@ -22,7 +22,7 @@ export function keyText(bytes: Bytes): string {
 export function patternOf(family: Family): RegExp {
   const made = typeof family === 'function' ? family(...Array.from({ length: family.length }, () => ANY as never)) : family;
   const text = typeof made === 'string' ? made : keyText('begin' in made ? made.begin : made);
-  const names = text.replaceAll(/[$()+.?[\\\]^{|}]/g, '\\$&').replaceAll(ANY, '([^/]+)');
+  const names = RegExp.escape(text).replaceAll(RegExp.escape(ANY), '([^/]+)');
   return new RegExp(`^${names}${text.endsWith('/') ? '([^]*)' : ''}$`);
 }
 

@@ -1,6 +1,5 @@
 /** Random values that a seed determines: SHA-256 of the seed and a counter. Without the seed, no value says anything about another. */
 import { sha256 } from '@noble/hashes/sha2.js';
-import { bytesToHex } from '@noble/hashes/utils.js';
 import { ByteRandom } from '../../core/byte-random.js';
 import type { Random } from '../../core/ports.js';
 import { utf8 } from '../values/json.js';
@@ -34,5 +33,5 @@ export function seededRandom(seed: string): Random {
 /** Version 4 of RFC 9562. */
 export function uuid(random: Random): string {
   const bytes = random.bytes(16).map((byte, at) => (at === 6 ? 0x40 | (byte & 0x0f) : at === 8 ? 0x80 | (byte & 0x3f) : byte));
-  return bytesToHex(bytes).replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
+  return bytes.toHex().replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
 }

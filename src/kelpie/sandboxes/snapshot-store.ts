@@ -1,5 +1,5 @@
 /** The bytes of a snapshot in the key-value space of its actor, in pieces that fit into a value. */
-import { bytesToHex, concatBytes, hexToBytes } from '@noble/hashes/utils.js';
+import { concatBytes } from '@noble/hashes/utils.js';
 import type { Bytes } from '../../core/ports.js';
 import type { ActorKv } from '../actor/actor.js';
 import type { ActorKey } from '../values/ids.js';
@@ -18,7 +18,7 @@ const pieces = (bytes: number): number => Math.ceil(bytes / PIECE_BYTES);
 /** Replaces what is stored. */
 export async function writeSnapshot(kv: ActorKv, bytes: Bytes, before: SnapshotHeader | null): Promise<void> {
   const count = pieces(bytes.length);
-  for (let i = 0; i < count; i++) await kv.set(piece(i), bytesToHex(bytes.subarray(i * PIECE_BYTES, (i + 1) * PIECE_BYTES)));
+  for (let i = 0; i < count; i++) await kv.set(piece(i), bytes.subarray(i * PIECE_BYTES, (i + 1) * PIECE_BYTES).toHex());
   for (let i = count; i < pieces(before?.bytes ?? 0); i++) await kv.delete(piece(i));
 }
 
@@ -29,7 +29,7 @@ export async function readSnapshot(actor: string, kv: { get(key: string): Promis
     const text = await kv.get(piece(i));
     if (text === undefined) break;
     if (typeof text !== 'string' || text.length % 2 !== 0 || /[^0-9a-f]/.test(text)) throw damaged(actor, `${piece(i)} is not hexadecimal`);
-    found.push(hexToBytes(text));
+    found.push(Uint8Array.fromHex(text));
   }
   const bytes = concatBytes(...found);
   checkBytes(actor, { header, bytes });

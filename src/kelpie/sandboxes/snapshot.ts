@@ -3,7 +3,6 @@
  * its name and the reason.
  */
 import { sha256 as sha256Of } from '@noble/hashes/sha2.js';
-import { bytesToHex } from '@noble/hashes/utils.js';
 import type { Bytes, NodeId, SandboxHost } from '../../core/ports.js';
 import { KelpieError, type KelpieErrorCode } from '../values/errors.js';
 import type { Json } from '../values/json.js';
@@ -103,7 +102,7 @@ export function acceptHeader(actor: string, value: unknown, target: SnapshotTarg
 }
 
 /** Whether the bytes have this SHA-256. */
-export const isIntact = (bytes: Bytes, digest: string): boolean => bytesToHex(sha256Of(bytes)) === digest;
+export const isIntact = (bytes: Bytes, digest: string): boolean => sha256Of(bytes).toHex() === digest;
 
 /** Errors: `corrupted` unless the bytes are those that the header describes. */
 export function checkBytes(actor: string, { header, bytes }: Snapshot): void {

@@ -4,7 +4,7 @@
  * It stays until the actor's next command or the end of its activation, and after a restart for up to `leaseMicros` + `idleMicros`.
  */
 import { sha256 as hash } from '@noble/hashes/sha2.js';
-import { bytesToHex, concatBytes } from '@noble/hashes/utils.js';
+import { concatBytes } from '@noble/hashes/utils.js';
 import { type Bytes, type DiskFile, type OpenMode, PortError, readFully, type SandboxHost, writeFully } from '../../core/ports.js';
 import { makeDurableDirectory, removeIfThere } from '../wal/durable-directory.js';
 import { KelpieError } from '../values/errors.js';
@@ -22,7 +22,7 @@ const NEWLINE = 0x0a;
 const READ_MICROS_MAX = 500_000;
 
 /** The name of an actor may be too long for that of a file. */
-const ownerOf = (actor: string): string => bytesToHex(hash(utf8(actor))).slice(0, 32);
+const ownerOf = (actor: string): string => hash(utf8(actor)).toHex().slice(0, 32);
 
 interface SnapshotFile {
   /** Unknown for a file of an earlier process. */

@@ -7,7 +7,6 @@ import { ActorKeys } from './keys.js';
 import { CHUNK_BYTES, KV_KEY_BYTES_MAX } from '../settings/limits.js';
 import { leaseRecord, placementRecord } from './records.js';
 import { chunkKey, seal, storedChecksum, unseal } from './sealed.js';
-import { bytesToHex } from '@noble/hashes/utils.js';
 
 async function codeOf(act: () => unknown): Promise<string> {
   try {
@@ -80,8 +79,8 @@ describe('keys of an actor', () => {
       fc.property(text, text, fc.nat(11), fc.nat(11), (one, other, i, j) => {
         fc.pre(one !== other);
         const keys = new ActorKeys(actorRef('ns', 'id').key);
-        expect(bytesToHex(keys.kvKey(one))).not.toBe(bytesToHex(keys.kvKey(other)));
-        expect(bytesToHex(chunkKey(keys.kvChunksOf(one), i))).not.toBe(bytesToHex(chunkKey(keys.kvChunksOf(other), j)));
+        expect(keys.kvKey(one).toHex()).not.toBe(keys.kvKey(other).toHex());
+        expect(chunkKey(keys.kvChunksOf(one), i).toHex()).not.toBe(chunkKey(keys.kvChunksOf(other), j).toHex());
         // The chunks of a key are adjacent, with none of another key between them.
         const between = Buffer.from(chunkKey(keys.kvChunksOf(other), j));
         const [first, last] = [Buffer.from(chunkKey(keys.kvChunksOf(one), 0)), Buffer.from(chunkKey(keys.kvChunksOf(one), 0xffff))];

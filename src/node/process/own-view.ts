@@ -84,7 +84,7 @@ function deprecate({ running, object }: OwnProcess, call: Call): unknown {
 
 function debuglog({ object }: OwnProcess, { args: [section, optimized] }: Call): unknown {
   const name = String(section).toUpperCase();
-  const patterns = (object.env['NODE_DEBUG'] ?? '').split(',').map((one) => one.replace(/[^\w*-]/g, '\\$&').replaceAll('*', '.*'));
+  const patterns = (object.env['NODE_DEBUG'] ?? '').split(',').map((one) => RegExp.escape(one).replaceAll('\\*', '.*'));
   const enabled = new RegExp(`^(?:${patterns.join('|')})$`, 'i').test(name);
   // A copy of `fetch` keeps its loggers for later runs, and would keep this whole run with them.
   const target = enabled ? object : undefined;

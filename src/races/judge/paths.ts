@@ -62,7 +62,7 @@ export const leavesByPath = (facts: readonly Fact[]): ReadonlyMap<string, readon
 
 /** Whether a pattern of `ignore` names a path, or something above it. The route of a call names all its operations. */
 export function matcherOf(patterns: readonly string[]): (path: string) => boolean {
-  const sources = patterns.map((pattern) => pattern.replace(/[.+?^${}()|[\]\\]/g, '\\$&').replaceAll('*', '.*'));
+  const sources = patterns.map((pattern) => RegExp.escape(pattern).replaceAll('\\*', '.*'));
   const all = new RegExp(`^(?:${sources.join('|')})(?:$|[.[])`);
   return (path) => patterns.length > 0 && (all.test(path) || all.test(withoutOperations(path)));
 }

@@ -6,7 +6,6 @@ import { randomOf } from '../random.js';
 import type { CrashBehaviour, DiskVerdict, SeamEvent } from '../../core/seams.js';
 import { type FileStep, legalContents } from './fixtures/legal.js';
 import { contentOf, failing, Rig } from './fixtures/rig.js';
-import { bytesToHex } from '@noble/hashes/utils.js';
 
 /** Creates an empty, durable file before the steps. */
 async function durableFile(disk: Disk): Promise<DiskFile> {
@@ -49,12 +48,12 @@ async function afterCrash(seed: number, steps: readonly FileStep[], inFlight: bo
     },
     {
       run: async (disk) => {
-        content = bytesToHex(await contentOf(disk, 'f'));
+        content = (await contentOf(disk, 'f')).toHex();
         const file = await disk.open('f', 'write');
         const length = await file.size();
         await file.truncate(length + 3_000);
         // Bytes beyond the end of a file do not count.
-        expect(bytesToHex(await readFully(file, length, 3_000))).toBe('00'.repeat(3_000));
+        expect((await readFully(file, length, 3_000)).toHex()).toBe('00'.repeat(3_000));
       },
     },
   );
@@ -199,7 +198,7 @@ describe('data after a crash', () => {
             await syncing;
           },
         },
-        { run: async (disk) => void outcomes.add(bytesToHex(await contentOf(disk, 'f'))) },
+        { run: async (disk) => void outcomes.add((await contentOf(disk, 'f')).toHex()) },
       );
     }
     expect([...outcomes]).toEqual(['01']);

@@ -4,7 +4,6 @@ import { type Disk, readFully, writeFully } from '../../core/ports.js';
 import { scaled } from '../../fixtures/effort.js';
 import { randomOf } from '../random.js';
 import { Rig } from './fixtures/rig.js';
-import { bytesToHex } from '@noble/hashes/utils.js';
 
 /** A log of records with a length, a number and a checksum. It appends and syncs them, and starts new segments. */
 const RECORD_BYTES = 700;
@@ -43,7 +42,7 @@ async function readLog(disk: Disk): Promise<number> {
     const file = await disk.open(path, 'read');
     const bytes = await readFully(file, (last % SEGMENT_RECORDS) * RECORD_BYTES, RECORD_BYTES);
     await file.close();
-    if (bytesToHex(bytes) !== bytesToHex(record(last + 1))) return last;
+    if (bytes.toHex() !== record(last + 1).toHex()) return last;
     last++;
   }
 }

@@ -6,7 +6,6 @@ import { wallMillis } from './dates.js';
 import { builtin, classPrototype, eachRule, framesBelow, globalObject, prototypeOf, type Rule, rules, type Serve } from './gate.js';
 import type { Section } from './swap.js';
 import { asyncContext } from './timers.js';
-import { bytesToHex } from '@noble/hashes/utils.js';
 import type { Ambient, Callable } from '../../core/ambient.js';
 import type { Random } from '../../core/ports.js';
 
@@ -37,7 +36,7 @@ const mathRandom: Rule = {
 function uuid(bytes: Uint8Array, version: 4 | 7): string {
   bytes[6] = ((bytes[6] ?? 0) & 0x0f) | (version << 4);
   bytes[8] = ((bytes[8] ?? 0) & 0x3f) | 0x80;
-  const text = bytesToHex(bytes);
+  const text = bytes.toHex();
   return `${text.slice(0, 8)}-${text.slice(8, 12)}-${text.slice(12, 16)}-${text.slice(16, 20)}-${text.slice(20)}`;
 }
 

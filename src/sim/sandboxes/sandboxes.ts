@@ -3,7 +3,6 @@
  * Everything takes time that the seed draws, and faults judge each step.
  */
 import { sha256 } from '@noble/hashes/sha2.js';
-import { bytesToHex } from '@noble/hashes/utils.js';
 import {
   type Bytes,
   type Micros,
@@ -228,7 +227,7 @@ export class SimSandboxes {
     if (size > bytesMax) {
       throw this.#failure(owner, sandbox.id, 'pack', 'too-large', `its files take ${size} bytes, more than the ${bytesMax} allowed`);
     }
-    const digest = bytesToHex(sha256(bytes));
+    const digest = sha256(bytes).toHex();
     const sent = await this.#step(owner, sandbox.id, 'send', SHORT_MICROS, { more: travelMicros(bytes) });
     if (sent?.kind === 'garble') bytes[this.#chance.int(bytes.length)] = 0x30 + this.#chance.int(10);
     this.#host.emit(owner, { type: 'sandbox', sandbox: sandbox.id, operation: 'pack', outcome: 'ok' });
