@@ -14,7 +14,7 @@ const RELEASE_TESTS = ['runner/stored/*.command.test.ts'];
 /** It replaces `dist/`, so it runs after all others. */
 const BENCH_TEST = 'bench/benches.command.test.ts';
 /** They use real sockets, threads and timers, which must not outlast their test in a process that goes on to simulate. */
-const REAL_TESTS = /^(?:src\/real|src\/kelpie\/hosting|runner\/real-node)\//;
+const REAL_TESTS = /^(?:src\/real|src\/kelpie\/hosting|scenarios\/deployed)\//;
 
 const FILES = testFiles(import.meta.dirname);
 /** Set by `.ci/run --since`. */

@@ -1,7 +1,7 @@
 /** The CPU time of whole commands, with all their threads and child processes. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageRoot } from '../runner/spec-checking/model-checkers/package-root.js';
+import { packageRoot } from '../runner/tla/model-checkers/package-root.js';
 import { UsageError } from '../src/core/usage-error.js';
 import { type BenchRow, isOnce, median, nodeCpuMs } from './bench.js';
 

@@ -1,6 +1,6 @@
 /** Real nodes of one cluster on this machine: the embedded store in a common folder, and TCP on loopback with free ports. */
 import { join } from 'node:path';
-import { actors } from '../runner/real-node/demo-actors.js';
+import { actors } from '../src/kelpie/hosting/demo-actors.js';
 import type { KelpieConfig } from '../src/kelpie/settings/config.js';
 import { actorRef } from '../src/kelpie/values/ids.js';
 import { Membership } from '../src/kelpie/membership/membership.js';

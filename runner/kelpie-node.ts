@@ -13,4 +13,4 @@ if (tooOld !== undefined) {
 
 // Node reads the source maps only of modules that are loaded after this call.
 process.setSourceMapsEnabled(true);
-await import('./real-node/node-command.js');
+await import('../src/kelpie/hosting/node-command.js');

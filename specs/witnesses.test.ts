@@ -2,9 +2,9 @@
 // @module-tag slow
 import { describe, expect, test } from 'vitest';
 import { tlcPlace } from '../runner/fixtures/installed-tlc.js';
-import { judgeAll } from '../runner/spec-checking/follow/judge.js';
-import { followedOf } from '../runner/spec-checking/follow/judgement.js';
-import { StepRecorder } from '../runner/spec-checking/follow/step-recorder.js';
+import { judgeAll } from '../runner/tla/follow/judge.js';
+import { followedOf } from '../runner/tla/follow/judgement.js';
+import { StepRecorder } from '../runner/tla/follow/step-recorder.js';
 import { storeDamage } from '../src/core/witness.js';
 import { toBinary } from '../src/database-client/binary.js';
 import { ActorKeys } from '../src/kelpie/storage/keys.js';

@@ -1,7 +1,7 @@
 /** `npm run check -- drills [FLAG...]`: a storm of all drills. The default storm has too few of their seeds to show an expectation that fails in some. */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { packageRoot } from '../runner/spec-checking/model-checkers/package-root.js';
+import { packageRoot } from '../runner/tla/model-checkers/package-root.js';
 import { isDrill } from '../scenarios/drills/rig/drill.js';
 import { scenarios } from '../scenarios/index.js';
 

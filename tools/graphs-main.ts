@@ -5,10 +5,10 @@
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { writeWhole } from '../runner/files/write-whole.js';
-import { embeddedChecker } from '../runner/spec-checking/model-checkers/embedded.js';
-import { encodeGraph } from '../runner/spec-checking/model-checkers/graph-file.js';
-import { graphFile, hasGraph, packagedGraphs } from '../runner/spec-checking/model-checkers/graph-cache.js';
-import { readSpecs } from '../runner/spec-checking/model-checkers/spec-catalogue.js';
+import { embeddedChecker } from '../runner/tla/model-checkers/embedded.js';
+import { encodeGraph } from '../runner/tla/model-checkers/graph-file.js';
+import { graphFile, hasGraph, packagedGraphs } from '../runner/tla/model-checkers/graph-cache.js';
+import { readSpecs } from '../runner/tla/model-checkers/spec-catalogue.js';
 
 const folder = packagedGraphs();
 const models = readSpecs().map(({ good }) => good.model);

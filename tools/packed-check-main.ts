@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { mixOf, scenarioOfSeed } from '../runner/cases/seed-scenario.js';
-import { catalogue } from '../runner/real-node/built-in-catalogue.js';
+import { catalogue } from '../scenarios/deployed/built-in-catalogue.js';
 import { pack } from './pack.js';
 import { exampleModules } from './reference/examples.js';
 import { modulesOf, writeModules, writtenPages } from './reference/manual.js';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Page } from 'playwright-core';
-import { packageRoot } from '../runner/spec-checking/model-checkers/package-root.js';
+import { packageRoot } from '../runner/tla/model-checkers/package-root.js';
 import { startChromium } from './chromium.js';
 
 const VIEWPORT = { width: 1_280, height: 800 };

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageRoot } from '../runner/spec-checking/model-checkers/package-root.js';
+import { packageRoot } from '../runner/tla/model-checkers/package-root.js';
 
 const BLOCK = /^(\$ npx kelpie-dst (.*)\n)[^`]*(?=^```)/gm;
 const SHOWN: readonly RegExp[] = [

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-const DIRECTORY = 'runner/campaigns/races';
+const DIRECTORY = 'runner/races';
 
 const given = process.argv.slice(2);
 const named = given.filter((argument) => !argument.startsWith('--'));

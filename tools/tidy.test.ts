@@ -7,7 +7,7 @@ import { dirname, join, posix } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { isDrill } from '../scenarios/drills/rig/drill.js';
 import { catalogue } from '../scenarios/kelpie-catalogue.js';
-import { readSpecs } from '../runner/spec-checking/model-checkers/spec-catalogue.js';
+import { readSpecs } from '../runner/tla/model-checkers/spec-catalogue.js';
 import { mappings } from '../specs/index.js';
 import type { SourceFile } from './imports.js';
 import { LAYERS } from './layers.js';
@@ -71,14 +71,16 @@ const registeredMappings: readonly Registered[] = mappings.map(({ module }) => (
 }));
 
 const folderOf = (module: string): string | undefined => specs.find((spec) => spec.module === module)?.folder;
-const WITHOUT_SPEC = ['safety', 'liveness', 'limits', 'responses', 'decisions', 'programs', 'requests', 'settings', 'alarms'].map(
-  (name) => `invariants/${name}`,
-);
-const invariantFolders = [...specs.map(({ folder }) => `invariants/${folder}`), ...WITHOUT_SPEC];
+const WITHOUT_SPEC = [
+  'invariants/runtime',
+  ...['responses', 'programs', 'requests'].map((name) => `invariants/clients/${name}`),
+  ...['liveness', 'limits', 'decisions', 'settings', 'alarms'].map((name) => `invariants/bounds/${name}`),
+];
+const invariantFolders = [...specs.map(({ folder }) => `invariants/specs/${folder}`), ...WITHOUT_SPEC];
 
 /** An invariant is in the directory of its spec. One without a spec is in any of the others. */
 const registeredInvariants: readonly Registered[] = catalogue.invariants.map(({ id, spec }) => {
-  const folders = spec === undefined ? WITHOUT_SPEC : [`invariants/${folderOf(spec.split('!')[0] ?? '')}`];
+  const folders = spec === undefined ? WITHOUT_SPEC : [`invariants/specs/${folderOf(spec.split('!')[0] ?? '')}`];
   const paths = folders.map((folder) => `${folder}/${id}.ts`);
   return { kind: 'invariant', id, path: paths.find((path) => project.some((file) => file.path === path)) ?? paths.join(' or ') };
 });
@@ -155,7 +157,7 @@ describe('a planted violation is found:', () => {
     ['src/races/trial.ts', "import { loss } from '../../faults/network/loss.js';"],
     ['src/real/tcp.ts', "import { Kernel } from '../sim/kernel.js';"],
     ['faults/network/loss.ts', "import { Kernel } from '../../src/sim/kernel.js';"],
-    ['invariants/wal/durability.ts', "import { ActorNode } from '../../src/kelpie/node.js';"],
+    ['invariants/specs/wal/durability.ts', "import { ActorNode } from '../../../src/kelpie/node.js';"],
     ['scenarios/ledger.ts', "import { loss } from '../faults/network/loss.js';"],
     ['scenarios/ledger.ts', "import { simulate } from '../src/sim/simulate.js';"],
     ['reports/terminal.ts', "import { draw } from '../runner/cases/draw.js';"],

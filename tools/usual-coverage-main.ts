@@ -4,7 +4,7 @@ import { randomInt } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { StormReport } from '../reports/storm-report.js';
-import { packageRoot } from '../runner/spec-checking/model-checkers/package-root.js';
+import { packageRoot } from '../runner/tla/model-checkers/package-root.js';
 import type { UsualCoverage } from '../src/core/catalogue.js';
 
 const SEEDS = 2_000;

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { packageRoot } from '../../runner/spec-checking/model-checkers/package-root.js';
+import { packageRoot } from '../../runner/tla/model-checkers/package-root.js';
 import type { BenchRow } from '../bench.js';
 
 const RATIO_MAX = 15;

@@ -6,8 +6,8 @@
  * the forward may still arrive. Then nobody waits for the call any more, but it stays in the queue until its turn or its deadline, and may
  * leave without an event. Such a call counts as answered. If the client sends the request again, it joins this call and does wait.
  */
-import { gracefulDeactivation } from '../actor-lifecycle/graceful-deactivation.js';
-import { actorOf, localKey } from '../bookkeeping/event-keys.js';
+import { gracefulDeactivation } from '../specs/actor-lifecycle/graceful-deactivation.js';
+import { actorOf, localKey } from '../shared/event-keys.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { type ViolationDetails, violationAt, type CountingInvariant } from '../../src/core/invariant.js';
 

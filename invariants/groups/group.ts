@@ -6,7 +6,7 @@ import { UsageError } from '../../src/core/usage-error.js';
 import { invariants } from '../index.js';
 import { DEFAULTS, type EventOf, type EventType, INTEGERS, REQUIRED } from './event-fields.js';
 import { gracefulWithoutTickets } from './graceful-deactivation.js';
-import { JoinedChecker } from '../bookkeeping/joined-checker.js';
+import { JoinedChecker } from '../shared/joined-checker.js';
 
 /** The invariants of one spec. Pass it as `invariants` to `simulation()` or `defineScenario()`. */
 export interface InvariantGroup<Type extends EventType> extends ReadonlyArray<Invariant> {

@@ -8,7 +8,7 @@ import { drawSentences } from '../draws.js';
 import type { Explanation } from '../explanation.js';
 import { faultsSentence, turningEvent, turningSentence } from '../explanation-text.js';
 import { hasFired } from '../fault-starts.js';
-import type { FindingWords } from '../races/races-report.js';
+import type { FindingWords } from '../../runner/races/report/races-report.js';
 import { assertionIn, seenText, stepText } from '../headline.js';
 import { furtherLines } from '../plain-log.js';
 import { wordsOf } from '../story/happenings.js';

@@ -13,7 +13,7 @@ import { digestOf } from '../../src/servers/schema/inputs.js';
 import { withoutOwnVersion } from './queue/code.js';
 import { bundledFiles } from '../cases/bundle.js';
 import { sourceFiles } from '../cases/simulation-files.js';
-import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
+import { packageRoot } from '../tla/model-checkers/package-root.js';
 import { unwritten } from '../files/write-whole.js';
 
 export const INPUTS_FILE = 'inputs.jsonl';

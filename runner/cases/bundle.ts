@@ -11,7 +11,7 @@ import { notePrivateValues } from '../../src/node/ignored-files.js';
 import { compileError } from '../../src/node/loader/bundling.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { writeWhole } from '../files/write-whole.js';
-import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
+import { packageRoot } from '../tla/model-checkers/package-root.js';
 import { ownPlaces } from './own-places.js';
 import { refusePlugAndPlay } from '../../src/node/broken-installation.js';
 

@@ -95,7 +95,7 @@ async function exportsOf(
 async function loadedSpecsIn(exported: readonly unknown[]): Promise<readonly Mapping[]> {
   const candidates = [...new Set(exported)].filter(isObject).filter((value) => 'states' in value && 'run' in value);
   if (candidates.length === 0) return [];
-  const { loadedMappings } = await import('../spec-checking/spec-mapping.js');
+  const { loadedMappings } = await import('../tla/spec-mapping.js');
   return candidates.flatMap((value) => loadedMappings.get(value) ?? []);
 }
 
@@ -118,7 +118,7 @@ function checkModels(scenarios: readonly Scenario[]): void {
 /** Each spec of the configs, with the ids of its scenarios if it names any. */
 async function specsOf(configs: readonly ConfigAt[]): Promise<readonly (readonly [Mapping, ids: readonly string[] | undefined])[]> {
   if (configs.every(({ specs = [] }) => specs.length === 0)) return [];
-  const { mappingOf } = await import('../spec-checking/spec-mapping.js');
+  const { mappingOf } = await import('../tla/spec-mapping.js');
   return configs.flatMap(({ specs = [], path }) =>
     specs.map(({ scenarios, module, config, ...options }) => {
       const paths = { module: resolve(dirname(path), module), ...(config === undefined ? {} : { config: resolve(dirname(path), config) }) };

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { catalogue } from '../real-node/built-in-catalogue.js';
+import { catalogue } from '../../scenarios/deployed/built-in-catalogue.js';
 import { drawAsked } from './asked-case.js';
 import { openProject } from './project.js';
 import { seedAfter } from './seed.js';

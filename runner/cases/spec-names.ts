@@ -1,8 +1,8 @@
 /** Finds the specs that users name: those of the package, and those of the scenarios of their project. */
 import { nearest } from '../../src/core/nearest.js';
-import { shortName, specsNamed } from '../spec-checking/model-checkers/check-all.js';
-import { specOf } from '../spec-checking/model-checkers/model-file.js';
-import { readSpecs, type Spec } from '../spec-checking/model-checkers/spec-catalogue.js';
+import { shortName, specsNamed } from '../tla/model-checkers/check-all.js';
+import { specOf } from '../tla/model-checkers/model-file.js';
+import { readSpecs, type Spec } from '../tla/model-checkers/spec-catalogue.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import type { Catalogue } from '../../src/core/catalogue.js';
 import type { Mapping } from '../../src/core/mapping.js';

@@ -13,7 +13,7 @@ import { namedBy, onlyScenario } from '../cases/project.js';
 import { parseSeed } from '../cases/seed.js';
 import { probeWritable } from '../files/write-whole.js';
 import { printJson, printText } from '../output/print.js';
-import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
+import { exploreFirst } from '../tla/conformance/explore-first.js';
 import { openWithNotice } from './built-in-notice.js';
 import { findingPathOf, findingText, keepFinding, progressPrinter } from './explore-finding.js';
 import { type ExploreArguments, numberOf } from './explore-flags.js';

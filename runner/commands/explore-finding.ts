@@ -9,7 +9,7 @@ import { errorOf } from '../files/write-whole.js';
 import { terminalReporter } from '../output/printable-reporters.js';
 import { type CaseVerdict, expectedOf } from '../runs/case-verdict.js';
 import { runCase } from '../runs/run-case.js';
-import { specStateOf } from '../spec-checking/spec-state.js';
+import { specStateOf } from '../tla/spec-state.js';
 import { wantsColour } from './flags.js';
 import { refuseForeign } from '../files/foreign-files.js';
 

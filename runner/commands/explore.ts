@@ -4,7 +4,7 @@ import { grouped } from '../../reports/text.js';
 import { EXIT, type Verdict } from '../../src/core/run.js';
 import { find } from '../cases/catalogue.js';
 import { namedBy, onlyScenario } from '../cases/project.js';
-import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
+import { exploreFirst } from '../tla/conformance/explore-first.js';
 import { explore } from '../campaigns/explore/explore.js';
 import type { Search } from '../campaigns/explore/explored-run.js';
 import { beyondPercent, exploredText } from '../campaigns/explore/explored-text.js';

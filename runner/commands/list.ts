@@ -3,7 +3,7 @@ import { checked } from '../../faults/checked.js';
 import { nearest } from '../../src/core/nearest.js';
 import { openProject, projectWith, type Project } from '../cases/project.js';
 import { openWithNotice } from './built-in-notice.js';
-import { readSpecs } from '../spec-checking/model-checkers/spec-catalogue.js';
+import { readSpecs } from '../tla/model-checkers/spec-catalogue.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printError, printJson, printText } from '../output/print.js';

@@ -1,19 +1,19 @@
 /** `races`: finds races and partial writes in a service, by comparing concurrent and interrupted requests with serial ones. */
-import { racesJson } from '../../reports/races/races-json.js';
-import type { RacesReport } from '../../reports/races/races-report.js';
-import { summaryText } from '../../reports/races/races-text.js';
+import { racesJson } from '../races/report/races-json.js';
+import type { RacesReport } from '../races/report/races-report.js';
+import { summaryText } from '../races/report/races-text.js';
 import { EXIT } from '../../src/core/run.js';
-import { EXIT_OF_VERDICT } from '../campaigns/races/report-of.js';
-import { writeReport } from '../campaigns/races/reporting.js';
+import { EXIT_OF_VERDICT } from '../races/report-of.js';
+import { writeReport } from '../races/reporting.js';
 import { printJson, printText } from '../output/print.js';
 import { writeRacesPages } from '../pages/races-files.js';
 import type { Command } from './command.js';
 import { pageText } from './flags.js';
 import { interruptible } from '../signals/interrupt.js';
-import { RACES_FLAGS, RACES_HELP, type RacesArguments } from './races/flags.js';
-import { open, type Opened } from './races/open.js';
-import { requestOf } from './races/request.js';
-import { Search } from './races/search.js';
+import { RACES_FLAGS, RACES_HELP, type RacesArguments } from '../races/command/flags.js';
+import { open, type Opened } from '../races/command/open.js';
+import { requestOf } from '../races/command/request.js';
+import { Search } from '../races/command/search.js';
 
 export const racesCommand: Command<RacesArguments> = {
   flags: RACES_FLAGS,

@@ -1,7 +1,7 @@
 /** `replay`: a saved failure again, and whether it is still there. */
 import { EXIT } from '../../src/core/run.js';
 import { optimiseLate } from '../../src/node/wasm-flags.js';
-import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
+import { exploreFirst } from '../tla/conformance/explore-first.js';
 import type { Command } from './command.js';
 import { printLogs } from './debug-flags.js';
 import { EarlyReport } from './early-report.js';

@@ -1,5 +1,5 @@
 /** `checkRaces`: races in a test of any runner. */
-import type { RacesReport } from '../../reports/races/races-report.js';
+import type { RacesReport } from '../races/report/races-report.js';
 import { fileOfCaller } from '../../src/node/loader/entry-file.js';
 import type { RacesDefinition } from '../../src/races/definition.js';
 import type { CheckRacesOptions } from '../testing/check-races.js';

@@ -19,7 +19,7 @@ export {
   type LoadedSpec,
   loadSpec,
   type SpecRun,
-} from '../spec-checking/own-spec.js';
+} from '../tla/own-spec.js';
 export type {
   Convergence,
   CoverageGoal,
@@ -187,7 +187,7 @@ export type {
   RaceStep,
   RuleChecks,
   Tried,
-} from '../../reports/races/races-report.js';
+} from '../races/report/races-report.js';
 export { type Config, defineConfig } from '../cases/config.js';
 export {
   mongodb,

@@ -2,14 +2,14 @@
 import { fileOfCaller } from '../../src/node/loader/entry-file.js';
 import { noteDeclared } from '../../src/node/variants.js';
 import { nodeEnvironment } from '../../src/node/environment.js';
-import type { ActorSimulationOptions } from '../../scenarios/user-actors/options.js';
-import { type ActorSimulation, kelpieSimulation as withoutNode } from '../../scenarios/user-actors/simulation.js';
+import type { ActorSimulationOptions } from '../actor-simulation/options.js';
+import { type ActorSimulation, kelpieSimulation as withoutNode } from '../actor-simulation/simulation.js';
 
 export type { OperationEvent, KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
-export type { CodeEvent } from '../../scenarios/user-actors/call-events.js';
-export { type ActorModel, actorModel, type ActorModelOptions, type ModelStep } from '../../scenarios/user-actors/model.js';
+export type { CodeEvent } from '../actor-simulation/call-events.js';
+export { type ActorModel, actorModel, type ActorModelOptions, type ModelStep } from '../actor-simulation/model.js';
 export type { ActorSimulation, ActorSimulationOptions };
-export type { ClientOperation, SimulatedClient } from '../../scenarios/user-actors/options.js';
+export type { ClientOperation, SimulatedClient } from '../actor-simulation/options.js';
 
 /**
  * A simulation for the command line and `simTest`: a cluster runs the actors, clients call them, and Kelpie's invariants are checked.

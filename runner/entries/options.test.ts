@@ -471,7 +471,7 @@ const settled = async (call: () => unknown): Promise<unknown> => {
 const namesIn = (message: unknown): string[] =>
   (/Its options are ([\w, ]*\w)/.exec(String(message))?.[1] ?? String(message)).split(', ').sort();
 
-/** Their options show only in a whole search, and have their cases in `runner/campaigns/races/options.command.test.ts`. */
+/** Their options show only in a whole search, and have their cases in `runner/races/options.command.test.ts`. */
 const OF_RACES = ['defineRaces', 'checkRaces'];
 /** Their options need a real server, and have their cases in `server.test.ts` of their directories. */
 const REAL_SERVERS = ['mysql', 'mongodb'];

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Origin } from '../../reports/origin.js';
-import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
+import { packageRoot } from '../tla/model-checkers/package-root.js';
 
 /** Looking for changes may take long in a large repository on a slow disk. */
 const GIT_TIMEOUT_MS = 2_000;

@@ -1,11 +1,11 @@
 /** Simulates a case in a worker thread, with its parts from the catalogue. */
 import type { Case, Run } from '../../src/core/run.js';
 import { simulate } from '../../src/sim/simulate.js';
-import type { Conformance } from '../spec-checking/conformance/conformance.js';
-import type { LateTracker } from '../spec-checking/conformance/tracker.js';
-import type { SpecSteps } from '../spec-checking/follow/follow.js';
-import { RunSpecs } from '../spec-checking/run-specs.js';
-import { waysOf } from '../spec-checking/spec-ways.js';
+import type { Conformance } from '../tla/conformance/conformance.js';
+import type { LateTracker } from '../tla/conformance/tracker.js';
+import type { SpecSteps } from '../tla/follow/follow.js';
+import { RunSpecs } from '../tla/run-specs.js';
+import { waysOf } from '../tla/spec-ways.js';
 import { withStepLines } from './step-lines.js';
 import type { Progress } from './progress.js';
 import { recordingOf } from './recording/recording.js';

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { SourceMap, type SourceMapPayload, type SourceMapping } from 'node:module';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
+import { packageRoot } from '../tla/model-checkers/package-root.js';
 import { editedSourceMap } from '../cases/edits/bundle-cache.js';
 
 const OWN = packageRoot();

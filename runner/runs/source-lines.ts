@@ -5,7 +5,7 @@ import { framesBelow, unguarded } from '../../src/sim/guard/gate.js';
 import { keptBeside } from '../../src/sim/trace/event-sources.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { EXAMPLES, FRAME, SINGLE_MODULE, positionOf } from '../../src/node/call-sites.js';
-import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
+import { packageRoot } from '../tla/model-checkers/package-root.js';
 import { withSourceFiles } from './source-frames.js';
 import { BUILT_IN_SOURCES } from '../cases/built-in.js';
 import { withRealPaths } from '../../src/sim/hosts/stack-paths.js';

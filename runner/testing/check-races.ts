@@ -3,12 +3,12 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { dirname, join, relative, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
-import type { RacesReport } from '../../reports/races/races-report.js';
-import { findingText, summaryText } from '../../reports/races/races-text.js';
+import type { RacesReport } from '../races/report/races-report.js';
+import { findingText, summaryText } from '../races/report/races-text.js';
 import { checkOptions, type OptionNames } from '../../src/core/options.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { fileOfRaces } from '../../src/races/definition.js';
-import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
+import { packageRoot } from '../tla/model-checkers/package-root.js';
 import { exact } from '../../src/core/secrets/exact-text.js';
 
 /** As the flags of `kelpie-dst races`. */

@@ -107,7 +107,7 @@ export function checkOf(
   // The paths of the test's own specs start at its file, which is known only when it runs.
   const besideTest = async (file: string): Promise<Scenario> => {
     if (settings.specs === undefined) return scenario;
-    const { located } = await import('../spec-checking/spec-mapping.js');
+    const { located } = await import('../tla/spec-mapping.js');
     return withSettings(`${caller} '${name}'`, given, { ...settings, specs: settings.specs.map((spec) => located(spec, [file])) });
   };
 

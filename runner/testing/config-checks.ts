@@ -38,7 +38,7 @@ async function specsFor(scenario: Scenario, { specs = [] }: Config, path: string
   const own = [...(scenario.specs ?? []), ...(scenario.mappings ?? [])].map(nameOf);
   const due = specs.filter((spec) => spec.scenarios?.includes(scenario.id) !== false && !own.includes(nameOf(spec)));
   if (due.length === 0) return [];
-  const { located } = await import('../spec-checking/spec-mapping.js');
+  const { located } = await import('../tla/spec-mapping.js');
   return due.map(({ scenarios, ...spec }) => located({ ...(scenarios === undefined && { allowEmptyRuns: true }), ...spec }, [path]));
 }
 

@@ -14,8 +14,8 @@ import { LimitWatch, type RunLimit } from '../runs/run-limit.js';
 import { startMeasuring } from '../runs/work.js';
 import { HangWatch } from './hang-watch.js';
 import { guardVitestImports } from './vitest-imports.js';
-import type { SpecSteps } from '../spec-checking/follow/follow.js';
-import type { RunSpecs } from '../spec-checking/run-specs.js';
+import type { SpecSteps } from '../tla/follow/follow.js';
+import type { RunSpecs } from '../tla/run-specs.js';
 import type { Simulated, SimulateOptions } from '../../src/sim/simulate-options.js';
 import type { Watching } from '../../src/core/watching.js';
 import type { Mapping } from '../../src/core/mapping.js';
@@ -140,10 +140,7 @@ export async function watched<T>(work: (options: Watching) => Promise<T>): Promi
 
 /** Loaded only here: most simulations have no spec. Rejects with UsageError if one needs TLC, and the machine lacks it. */
 export async function specsOf(mappings: readonly Mapping[], run: Case): Promise<RunSpecs> {
-  const [{ RunSpecs }, { requireTlc, waysOf }] = await Promise.all([
-    import('../spec-checking/run-specs.js'),
-    import('../spec-checking/spec-ways.js'),
-  ]);
+  const [{ RunSpecs }, { requireTlc, waysOf }] = await Promise.all([import('../tla/run-specs.js'), import('../tla/spec-ways.js')]);
   const ways = await waysOf(mappings);
   await requireTlc(ways, run.tlc);
   return new RunSpecs(ways, run);

@@ -1,7 +1,7 @@
 /** The passing runs of a test whose steps TLC has yet to judge. It takes a second to start, so it gets many at once. */
 import type { Mapping } from '../../src/core/mapping.js';
 import type { Case, Run } from '../../src/core/run.js';
-import type { SpecSteps } from '../spec-checking/follow/follow.js';
+import type { SpecSteps } from '../tla/follow/follow.js';
 
 /** Bounds the memory, and the time until a test reports a rejected seed. */
 const STEPS_MAX = 100_000;
@@ -28,7 +28,7 @@ export class WaitingRuns {
     if (waiting.length === 0) return [];
     this.#waiting = [];
     this.#steps = 0;
-    const { judgeAll } = await import('../spec-checking/follow/judge.js');
+    const { judgeAll } = await import('../tla/follow/judge.js');
     const judged = await judgeAll(
       waiting.map(({ steps }) => steps),
       this.#mappings,

@@ -1,6 +1,6 @@
 /**
  * The seed writes the requests of clients to agents and sandboxes, and through them the agents' calls of tools and of their memory. The
- * reference model in `invariants/requests/` judges every answer, and all that the language model and the tools get to see. In most seeds,
+ * reference model in `invariants/clients/requests/` judges every answer, and all that the language model and the tools get to see. In most seeds,
  * the nodes use the adapter for chat completions, and a strict provider judges that.
  */
 import { ChatCompletions } from '../../src/chat/chat-completions.js';

@@ -10,7 +10,7 @@ import { faults } from '../../faults/index.js';
 import { invariants } from '../../invariants/index.js';
 import { find } from '../../runner/cases/catalogue.js';
 import { draw } from '../../runner/cases/draw.js';
-import { readSpecs } from '../../runner/spec-checking/model-checkers/spec-catalogue.js';
+import { readSpecs } from '../../runner/tla/model-checkers/spec-catalogue.js';
 import { scaled } from '../../src/fixtures/effort.js';
 import { idsOf } from '../../src/core/invariant.js';
 import { VERDICTS } from '../../src/core/run.js';
@@ -20,7 +20,7 @@ import { bugs } from './index.js';
 import { editedSources } from '../../runner/cases/edits/edited-source.js';
 import { loadEditedBuiltIn } from '../../runner/cases/built-in.js';
 import { editedBundle } from '../../runner/cases/edits/edited-bundle.js';
-import { SHARED_MODULES } from '../../runner/real-node/edited-kelpie.js';
+import { SHARED_MODULES } from '../deployed/edited-kelpie.js';
 
 const REPAIRED_SEEDS = scaled(15);
 const MAIN_SPECS = ['KelpieWAL', 'KelpieActorState', 'KelpieSingleActivation'];

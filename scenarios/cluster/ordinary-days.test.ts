@@ -1,8 +1,8 @@
 // @module-tag slow
 import { expect, test } from 'vitest';
 import { faults } from '../../faults/index.js';
-import { DISTURBANCES } from '../../invariants/bookkeeping/causes.js';
-import { Truth } from '../../invariants/bookkeeping/truth.js';
+import { DISTURBANCES } from '../../invariants/shared/causes.js';
+import { Truth } from '../../invariants/shared/truth.js';
 import { draw } from '../../runner/cases/draw.js';
 import { SECOND } from '../../src/core/time.js';
 import { simulate } from '../../src/sim/simulate.js';

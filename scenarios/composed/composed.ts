@@ -8,7 +8,7 @@ import { type Scenario, serverIds, type Stage } from '../../src/core/scenario.js
 import { SECOND } from '../../src/core/time.js';
 import { ATTEMPT_MICROS_DEFAULT } from '../../src/kelpie/calls/client.js';
 import type { ProbeEvent } from '../../src/kelpie/events/probe-events.js';
-import { recoveryMicros } from '../../invariants/bookkeeping/recovery-time.js';
+import { recoveryMicros } from '../../invariants/shared/recovery-time.js';
 import { auditDatabase } from '../shared/audit/audit.js';
 import { CLUSTER } from '../shared/builders/cluster-scenario.js';
 import {

@@ -1,5 +1,5 @@
 /** The contracts of the parts of `composed`. A seed picks any of them, so a part knows no other one. */
-import type { Cause } from '../../invariants/bookkeeping/causes.js';
+import type { Cause } from '../../invariants/shared/causes.js';
 import type { Micros, NodeId, Platform, Random } from '../../src/core/ports.js';
 import type { Operation } from '../../src/core/run.js';
 import type { GoalPredicate, Scenario, Stage } from '../../src/core/scenario.js';

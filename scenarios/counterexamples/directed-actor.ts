@@ -3,7 +3,7 @@
  * The director can hold that read, and so decides when the turn happens. The operation also counts changes in state and keys, and leaves
  * its name in both, so that a wrong commit shows.
  */
-import type { Sequences } from '../../invariants/actor-state/state-consistency.js';
+import type { Sequences } from '../../invariants/specs/actor-state/state-consistency.js';
 import { hasFormOf, isExactly } from '../shared/workloads/answer-checks.js';
 import { History, type Outcome } from '../shared/workloads/history.js';
 import type { ActorType } from '../../src/kelpie/actor/actor.js';

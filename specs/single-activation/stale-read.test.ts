@@ -2,10 +2,10 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { tlcPlace } from '../../runner/fixtures/installed-tlc.js';
-import { lineOf } from '../../runner/spec-checking/follow/follow.js';
-import { judgeAll } from '../../runner/spec-checking/follow/judge.js';
-import { followedOf } from '../../runner/spec-checking/follow/judgement.js';
-import { readModel } from '../../runner/spec-checking/model-checkers/model-file.js';
+import { lineOf } from '../../runner/tla/follow/follow.js';
+import { judgeAll } from '../../runner/tla/follow/judge.js';
+import { followedOf } from '../../runner/tla/follow/judgement.js';
+import { readModel } from '../../runner/tla/model-checkers/model-file.js';
 
 const module = 'KelpieSingleActivation';
 

@@ -30,7 +30,7 @@ export interface LoggedStep {
   readonly state?: Readonly<Record<string, unknown>>;
 }
 
-/** The variables of the module in one state, as plain JSON. `runner/spec-checking/model-checkers/tla-value.ts` defines the encoding. */
+/** The variables of the module in one state, as plain JSON. `runner/tla/model-checkers/tla-value.ts` defines the encoding. */
 export type SpecState = Readonly<Record<string, unknown>>;
 
 /** What one event shows about one instance: after any hidden steps either one of `steps` happened, or none did and `still` holds. */

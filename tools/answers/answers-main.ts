@@ -2,7 +2,7 @@
  * `npm run generate -- answers`: falsifies each field of each answer that clients of the scenarios get, and prints which invariant notices it. It
  * keeps one example for each field in `examples.jsonl`, and `npm run check -- answers` checks that these are still noticed.
  *
- * The reference model in `invariants/programs/` judges only generated actors. These examples cover the other answers: those of agents, memory
+ * The reference model in `invariants/clients/programs/` judges only generated actors. These examples cover the other answers: those of agents, memory
  * tiers, sandboxes, migrations, and the scenarios' own actors.
  */
 import { readFileSync } from 'node:fs';

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { packageRoot } from '../../runner/spec-checking/model-checkers/package-root.js';
+import { packageRoot } from '../../runner/tla/model-checkers/package-root.js';
 import { compiling } from './compile-check.js';
 
 test('only changes that the compiler accepts are mutants', { tags: 'slow' }, () => {

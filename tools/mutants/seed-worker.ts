@@ -28,7 +28,7 @@ let executionsMax = Number.POSITIVE_INFINITY;
 const isOn = (nth: number): boolean => switchedOn.has(nth) && ++executions <= executionsMax;
 Object.assign(globalThis, probeFunctions(hits), { __isOn: isOn });
 // The runtime calls those functions while it loads.
-const { catalogue } = await import('../../runner/real-node/built-in-catalogue.js');
+const { catalogue } = await import('../../scenarios/deployed/built-in-catalogue.js');
 const mix = mixOf(catalogue);
 keepStandIns();
 

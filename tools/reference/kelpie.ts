@@ -1,9 +1,9 @@
 /** The pages about Kelpie: its catalogue, and the settings of a node. */
 import { join } from 'node:path';
-import { ALARM_ROWS, alarmsMatchTroubles } from '../../invariants/alarms/alarms-match-troubles.js';
-import { DIRECTIONS, PROMISES, settingsAreKept } from '../../invariants/settings/settings-are-kept.js';
-import { readSpecs } from '../../runner/spec-checking/model-checkers/spec-catalogue.js';
-import { catalogue } from '../../runner/real-node/built-in-catalogue.js';
+import { ALARM_ROWS, alarmsMatchTroubles } from '../../invariants/bounds/alarms/alarms-match-troubles.js';
+import { DIRECTIONS, PROMISES, settingsAreKept } from '../../invariants/bounds/settings/settings-are-kept.js';
+import { readSpecs } from '../../runner/tla/model-checkers/spec-catalogue.js';
+import { catalogue } from '../../scenarios/deployed/built-in-catalogue.js';
 import type { Invariant } from '../../src/core/invariant.js';
 import { agentOptions } from '../../src/kelpie/agents/agent-options.js';
 import { kelpieConfig } from '../../src/kelpie/settings/config.js';
@@ -32,7 +32,7 @@ const ownIdsOf = ({ rows }: Pick<Invariant, 'rows'>): readonly string[] =>
 const rowsOfTables = (): readonly string[] => [
   '### Settings',
   '',
-  '`settings-are-kept` checks [the settings](../../invariants/settings/) as upper and lower bounds. Some of its rules report these ids instead:',
+  '`settings-are-kept` checks [the settings](../../invariants/bounds/settings/) as upper and lower bounds. Some of its rules report these ids instead:',
   '',
   ...ownIdsOf(settingsAreKept),
   'These bounds are not checked:',
@@ -41,7 +41,7 @@ const rowsOfTables = (): readonly string[] => [
   '',
   '### Alarms and reactions',
   '',
-  `\`alarms-match-troubles\` has [${ALARM_ROWS.length} rules](../../invariants/alarms/) that compare what nodes conclude with what the simulator has done. Some report these ids instead:`,
+  `\`alarms-match-troubles\` has [${ALARM_ROWS.length} rules](../../invariants/bounds/alarms/) that compare what nodes conclude with what the simulator has done. Some report these ids instead:`,
   '',
   ...ownIdsOf(alarmsMatchTroubles),
 ];

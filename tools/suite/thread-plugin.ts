@@ -8,7 +8,7 @@ import type { Plugin } from 'vitest/config';
 /** The file that starts a thread, and how it names the thread's file. */
 const THREADS = [
   ['/src/real/embedded/writer.ts', './writer-thread.js'],
-  ['/runner/spec-checking/model-checkers/embedded.ts', '../evaluator/search-thread.js'],
+  ['/runner/tla/model-checkers/embedded.ts', '../evaluator/search-thread.js'],
 ] as const;
 
 const threadOf = (path: string) => THREADS.find(([starter]) => path.endsWith(starter));

@@ -1,4 +1,4 @@
-/** What `--tlc` reports about each spec of a run. The verdicts are those of `spec-checking/follow/`. */
+/** What `--tlc` reports about each spec of a run. The verdicts are those of `runner/tla/follow/`. */
 import { type CrossCheck, specCrossCheckOf } from '../../../reports/cross-check.js';
 import { ranked } from '../../../reports/overview/checks.js';
 import { flagWords } from '../../../reports/shell-command.js';
@@ -6,8 +6,8 @@ import type { Catalogue } from '../../../src/core/catalogue.js';
 import type { FollowedByTlc, Run } from '../../../src/core/run.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { mappingsOf, specsOfMappings } from '../../cases/spec-names.js';
-import { observationsIn } from '../../spec-checking/conformance/empty-runs.js';
-import { ModelCheckError } from '../../spec-checking/model-checkers/model-check-error.js';
+import { observationsIn } from '../../tla/conformance/empty-runs.js';
+import { ModelCheckError } from '../../tla/model-checkers/model-check-error.js';
 
 export interface CrossChecker {
   /** Of TLC. */
@@ -32,7 +32,7 @@ export async function probeTlc(
   jar: string | undefined,
   signal: AbortSignal,
 ): Promise<CrossChecker> {
-  const { findTlc, tlcVersion } = await import('../../spec-checking/model-checkers/tlc.js');
+  const { findTlc, tlcVersion } = await import('../../tla/model-checkers/tlc.js');
   try {
     specsOfMappings(
       scenarios.flatMap((id) => mappingsOf(catalogue, id)),

@@ -5,7 +5,7 @@
  */
 import { join } from 'node:path';
 import { withSourceFiles } from '../../runs/source-frames.js';
-import { packageRoot } from '../../spec-checking/model-checkers/package-root.js';
+import { packageRoot } from '../../tla/model-checkers/package-root.js';
 import { unguarded } from '../../../src/sim/guard/gate.js';
 import { withRealPaths } from '../../../src/sim/hosts/stack-paths.js';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { CheckRow } from '../../spec-checking/model-checkers/check-all.js';
+import type { CheckRow } from '../../tla/model-checkers/check-all.js';
 import { type Detection, detectionLine, detectionOf } from './detection.js';
 import { detectionPage, mediansOf } from './detection-page.js';
 import type { BugStorm, Finding } from './known-bug.js';

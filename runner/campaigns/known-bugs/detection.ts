@@ -1,7 +1,7 @@
 /** Summarises the storms against each known bug, and prints that at the terminal. */
 import type { Verdict } from '../../../src/core/run.js';
 import { median } from '../median.js';
-import type { CheckRow } from '../../spec-checking/model-checkers/check-all.js';
+import type { CheckRow } from '../../tla/model-checkers/check-all.js';
 import type { BugStorm, Finding } from './known-bug.js';
 import type { Bug } from '../../../src/core/known-bug.js';
 

@@ -5,7 +5,7 @@ import { readdir } from 'node:fs/promises';
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { sourceFiles } from '../../cases/simulation-files.js';
-import { packageRoot } from '../../spec-checking/model-checkers/package-root.js';
+import { packageRoot } from '../../tla/model-checkers/package-root.js';
 import { packageVersion } from '../../files/current-origin.js';
 import { bundledFiles } from '../../cases/bundle.js';
 import { projectFilesRead } from '../../../src/node/loader/project-files.js';

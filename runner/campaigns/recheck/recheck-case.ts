@@ -30,7 +30,7 @@ export const needsRecheck = ({ expected }: CaseFile, run: Run): boolean =>
 export async function recheckOf(file: CaseFile, run: Run, project: Project, watching: RecheckWatching): Promise<Recheck> {
   // Both take long to load, and most replays need neither.
   if ('observe' in find('scenario', project.catalogue.scenarios, run.scenario))
-    return (await import('./same-trials.js')).searchSameTrials(file, run, project, watching);
+    return (await import('../../races/same-trials.js')).searchSameTrials(file, run, project, watching);
   return (await import('./nearby-in-threads.js')).searchInThreads(file, project, watching);
 }
 

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import type { Job } from 'bullmq';
 import { z } from 'zod';
 import { storedData } from '../../../reports/credentials.js';
-import { VisitCounts, type Visits } from '../../spec-checking/conformance/visits.js';
+import { VisitCounts, type Visits } from '../../tla/conformance/visits.js';
 import type { Batch } from '../storm/batches.js';
 import { areOf, type Plan, runsOf } from '../storm/plan.js';
 import type { SeedResult } from '../storm/seed-result.js';

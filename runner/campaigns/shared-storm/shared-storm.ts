@@ -3,7 +3,7 @@
  * `join-storm.ts` joins one, `redis-storm.ts` implements it on `../queue/`, which `races` uses too.
  */
 import type { z } from 'zod';
-import type { Visits } from '../../spec-checking/conformance/visits.js';
+import type { Visits } from '../../tla/conformance/visits.js';
 import type { BatchSource } from '../storm/batches.js';
 import type { SeedResult } from '../storm/seed-result.js';
 

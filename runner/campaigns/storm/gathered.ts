@@ -1,7 +1,7 @@
 /** Collects the results of a storm from this machine, from others, and from its folder. Each run counts once, however often it arrives. */
 import type { StormReport } from '../../../reports/storm-report.js';
 import { UsageError } from '../../../src/core/usage-error.js';
-import type { Visits } from '../../spec-checking/conformance/visits.js';
+import type { Visits } from '../../tla/conformance/visits.js';
 import type { SeedResult } from './seed-result.js';
 import type { Store } from './store.js';
 import { Tally } from './tally.js';

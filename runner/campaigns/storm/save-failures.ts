@@ -18,7 +18,7 @@ import { Explainer, explainRun } from '../explain/explain-run.js';
 import { WORK_PER_SECOND, WorkBudget } from '../../runs/work.js';
 import { necessities } from '../shrink/parts-table.js';
 import { shrink } from '../shrink/shrink.js';
-import { specStateOf } from '../../spec-checking/spec-state.js';
+import { specStateOf } from '../../tla/spec-state.js';
 import { shrunkText } from '../shrink/shrunk-text.js';
 import type { CaseFile } from '../../cases/case.js';
 import { writeResult } from '../../files/write-whole.js';

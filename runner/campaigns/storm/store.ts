@@ -10,7 +10,7 @@ import { z } from 'zod';
 import { storedData } from '../../../reports/credentials.js';
 import type { CommandSetting } from '../../../reports/page/page-commands.js';
 import { AWAITS_TLC } from '../../../reports/storm-report.js';
-import { VISITS_SCHEMA, type Visits } from '../../spec-checking/conformance/visits.js';
+import { VISITS_SCHEMA, type Visits } from '../../tla/conformance/visits.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { remedyOf, unwritten, writeResult, writeWhole } from '../../files/write-whole.js';
 import { currentOrigin } from '../../files/current-origin.js';

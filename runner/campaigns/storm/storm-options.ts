@@ -1,6 +1,6 @@
 /** What a storm takes, and why it may end early. */
 import type { WatchedPool, WatchedPoolOptions } from '../../runs/watched-pool.js';
-import type { Visits } from '../../spec-checking/conformance/visits.js';
+import type { Visits } from '../../tla/conformance/visits.js';
 import type { BatchSource } from './batches.js';
 import type { SeedResult } from './seed-result.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';

@@ -4,7 +4,7 @@
  */
 import { EXIT } from '../../../src/core/run.js';
 import { failsCoverage, type FaultFigures, newFailuresOf, type StormReport, whyUndecided } from '../../../reports/storm-report.js';
-import { VisitCounts, type Visits } from '../../spec-checking/conformance/visits.js';
+import { VisitCounts, type Visits } from '../../tla/conformance/visits.js';
 import { FollowedTally } from '../cross-check/followed-tally.js';
 import { CheckTally } from './check-tally.js';
 import { coverageRule } from './coverage-rule.js';

@@ -4,8 +4,8 @@
  */
 import { leftIn, specCrossCheckOf } from '../../../reports/cross-check.js';
 import type { Mapping } from '../../../src/core/mapping.js';
-import type { SpecSteps } from '../../spec-checking/follow/follow.js';
-import { followedOf, verdictAfter } from '../../spec-checking/follow/judgement.js';
+import type { SpecSteps } from '../../tla/follow/follow.js';
+import { followedOf, verdictAfter } from '../../tla/follow/judgement.js';
 import { caseAt, type Plan } from './plan.js';
 import { afterObjection, type SeedResult } from './seed-result.js';
 import type { StormOptions } from './storm-options.js';
@@ -104,7 +104,7 @@ export class TlcQueue {
 
   async #judgeAll(batch: readonly Waiting[]): Promise<void> {
     const { catalogue, signal, tlc, onWaiting } = this.#options;
-    const { judgeAll } = await import('../../spec-checking/follow/judge.js');
+    const { judgeAll } = await import('../../tla/follow/judge.js');
     const mappings: readonly Mapping[] = catalogue.mappings ?? [];
     const begunMs = performance.now();
     const all = batch.map(({ steps }) => steps);

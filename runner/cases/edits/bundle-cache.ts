@@ -9,7 +9,7 @@ import { pathToFileURL } from 'node:url';
 import { up as findUp } from 'empathic/find';
 import { cacheFolder } from '../../files/cache-folder.js';
 import { writeWhole } from '../../files/write-whole.js';
-import { packageRoot } from '../../spec-checking/model-checkers/package-root.js';
+import { packageRoot } from '../../tla/model-checkers/package-root.js';
 
 export interface Bundle {
   readonly code: string;

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { basename, join, relative, sep } from 'node:path';
 import { build, type Plugin } from 'esbuild';
 import { type Edit, EDITED_DIRECTORY } from '../../../src/core/known-bug.js';
-import { packageRoot } from '../../spec-checking/model-checkers/package-root.js';
+import { packageRoot } from '../../tla/model-checkers/package-root.js';
 import { withAssertionValues } from './assertion-values.js';
 import type { Bundle } from './bundle-cache.js';
 import { editedSources } from './edited-source.js';

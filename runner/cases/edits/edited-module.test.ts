@@ -8,7 +8,7 @@ import { withSourceFiles } from '../../runs/source-frames.js';
 import { cacheBundle } from './bundle-cache.js';
 import { editedModule } from './edited-module.js';
 import { pathOfEdit } from './edited-source.js';
-import { packageRoot } from '../../spec-checking/model-checkers/package-root.js';
+import { packageRoot } from '../../tla/model-checkers/package-root.js';
 
 const FILE = 'primitives/lane.ts';
 const ENTRY = `src/kelpie/${FILE}`;

@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import { MagicString } from 'magic-string';
 import { type Edit, EDITED_DIRECTORY } from '../../../src/core/known-bug.js';
 import { UsageError } from '../../../src/core/usage-error.js';
-import { packageRoot } from '../../spec-checking/model-checkers/package-root.js';
+import { packageRoot } from '../../tla/model-checkers/package-root.js';
 
 export const pathOfEdit = ({ file }: Pick<Edit, 'file'>): string => join(packageRoot(), EDITED_DIRECTORY, file);
 

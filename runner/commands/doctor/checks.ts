@@ -6,8 +6,8 @@ import { inPlaceDrain } from '../../../src/sim/kernel/drain.js';
 import { API_VERSION } from '../../../src/real/fdb-database.js';
 import { findClusterFile, loadFdbModule } from '../../../src/real/fdb-module.js';
 import { findProgram, installAdvice, MONGOD, MYSQLD, type ServerBinary } from '../../../src/servers/lockstep/programs.js';
-import { embeddedChecker } from '../../spec-checking/model-checkers/embedded.js';
-import { findTlc, tlcVersion } from '../../spec-checking/model-checkers/tlc.js';
+import { embeddedChecker } from '../../tla/model-checkers/embedded.js';
+import { findTlc, tlcVersion } from '../../tla/model-checkers/tlc.js';
 import { messageOf } from '../../../src/core/values.js';
 
 export interface Finding {

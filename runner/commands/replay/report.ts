@@ -9,7 +9,7 @@ import { currentOrigin } from '../../files/current-origin.js';
 import { printJson, printText } from '../../output/print.js';
 import { judgedRun } from '../../runs/judged-run.js';
 import type { FirstDifference, Replayed } from '../../campaigns/recheck/replay.js';
-import { specStateOf } from '../../spec-checking/spec-state.js';
+import { specStateOf } from '../../tla/spec-state.js';
 import type { CaseOutcome } from '../../runs/run-case.js';
 import { interruptedExplanation } from '../early-report.js';
 import { pageText, showsDetails } from '../flags.js';

@@ -13,7 +13,7 @@ import { terminalReporter } from '../../output/printable-reporters.js';
 import { probePage } from '../../pages/failure-file.js';
 import { type Expected, expectedOf, verdictOf } from '../../runs/case-verdict.js';
 import { type CaseOutcome, runCase } from '../../runs/run-case.js';
-import { exploreFirst } from '../../spec-checking/conformance/explore-first.js';
+import { exploreFirst } from '../../tla/conformance/explore-first.js';
 import type { CrossChecker } from '../../campaigns/cross-check/cross-checker.js';
 import { openWithNotice } from '../built-in-notice.js';
 import { type Debugging, debuggingOf } from '../debug-flags.js';

@@ -28,7 +28,7 @@ class LazyProject {
 
   async #load(): Promise<Project> {
     const loaded = await loadProject(this.#asked.project);
-    await (await import('../../spec-checking/conformance/explore-first.js')).exploreFirst(this.#signal, loaded.catalogue);
+    await (await import('../../tla/conformance/explore-first.js')).exploreFirst(this.#signal, loaded.catalogue);
     return loaded;
   }
 }

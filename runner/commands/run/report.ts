@@ -30,7 +30,7 @@ async function specStateIn(
   { args }: Request,
 ): Promise<Pick<RunReportInput, 'specState'>> {
   if (outcome.run.verdict === 'pass' || !showsDetails(args)) return {};
-  return (await import('../../spec-checking/spec-state.js')).specStateOf(outcome, (await first.project.get()).catalogue);
+  return (await import('../../tla/spec-state.js')).specStateOf(outcome, (await first.project.get()).catalogue);
 }
 
 interface Result extends Checked, Explained {

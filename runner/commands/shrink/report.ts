@@ -16,7 +16,7 @@ import { terminalReporter } from '../../output/printable-reporters.js';
 import { expectedOf } from '../../runs/case-verdict.js';
 import { judgedRun } from '../../runs/judged-run.js';
 import type { CaseOutcome } from '../../runs/run-case.js';
-import { specStateOf } from '../../spec-checking/spec-state.js';
+import { specStateOf } from '../../tla/spec-state.js';
 import { pageText, showsDetails, wantsColour } from '../flags.js';
 import { commandOf, type Request } from './request.js';
 import type { Explained } from './search.js';

@@ -13,7 +13,7 @@ import { Store, type StoredBatch } from '../../campaigns/storm/store.js';
 import { refuseForeignReports } from '../../campaigns/storm/write-reports.js';
 import { stormSetting } from '../../pages/storm-file.js';
 import { printError } from '../../output/print.js';
-import { exploreFirst } from '../../spec-checking/conformance/explore-first.js';
+import { exploreFirst } from '../../tla/conformance/explore-first.js';
 import { StormBudget } from './budget.js';
 import { QUEUE_NAME_DEFAULT, type StormArguments } from './flags.js';
 import type { Request } from './request.js';

@@ -5,7 +5,7 @@ import { projectWith } from '../../../src/node/loader/fixtures/projects.js';
 import { SCHEMA } from '../../../src/servers/postgres/fixtures/clients.js';
 import { postgres } from '../../../src/servers/postgres/server.js';
 import { recorded } from '../../fixtures/recorded.js';
-import { packageRoot } from '../../spec-checking/model-checkers/package-root.js';
+import { packageRoot } from '../../tla/model-checkers/package-root.js';
 
 const URL = "'postgres://postgres@db/postgres'";
 const POOL = `new (require('pg').Pool)({ connectionString: ${URL} })`;

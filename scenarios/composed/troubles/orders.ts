@@ -2,7 +2,7 @@
  * An operator retries and drops unfinished operations while their clients go on. An order goes through any node, and may be so late that the
  * operation has ended or moved. Only generated actors lose operations, since the owners of the others expect each to finish.
  */
-import { ACTOR_TYPES, typeOf } from '../../../invariants/programs/program.js';
+import { ACTOR_TYPES, typeOf } from '../../../invariants/clients/programs/program.js';
 import type { Micros } from '../../../src/core/ports.js';
 import { SECOND } from '../../../src/core/time.js';
 import type { KelpieEvent } from '../../../src/kelpie/events/kelpie-events.js';

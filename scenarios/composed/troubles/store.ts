@@ -1,5 +1,5 @@
 /** Troubles of the stored data. */
-import type { Cause } from '../../../invariants/bookkeeping/causes.js';
+import type { Cause } from '../../../invariants/shared/causes.js';
 import type { Bytes, Micros } from '../../../src/core/ports.js';
 import { SECOND } from '../../../src/core/time.js';
 import { keyText } from '../../shared/audit/key-patterns.js';

@@ -1,5 +1,5 @@
 /** Tells invariants what a step does to its cluster. They accept a retry, an alarm or a delay only after a cause. */
-import type { Cause } from '../../../invariants/bookkeeping/causes.js';
+import type { Cause } from '../../../invariants/shared/causes.js';
 import type { Micros, Platform } from '../../../src/core/ports.js';
 import { SECOND } from '../../../src/core/time.js';
 import type { ProbeEvent } from '../../../src/kelpie/events/probe-events.js';

@@ -1,5 +1,5 @@
 /** Generates the operations by which a seed has many keys, reminders, calls or actors. Its other programs then meet those. */
-import type { Program, Step } from '../../../invariants/programs/program.js';
+import type { Program, Step } from '../../../invariants/clients/programs/program.js';
 import type { Micros, Random } from '../../../src/core/ports.js';
 import type { Workload } from '../../../src/core/run.js';
 import type { Scenario } from '../../../src/core/scenario.js';

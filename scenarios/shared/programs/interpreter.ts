@@ -1,9 +1,9 @@
 /** Runs a generated program as the code of an actor, through the public API, and reports what each step observes. */
-import { firstIdOf, isHeld, resolved, unrolled } from '../../../invariants/programs/flow.js';
-import { CORRUPTED, initialState, listed, type ModelReminder, STALLED, type State } from '../../../invariants/programs/model.js';
-import type { Action, Program, Step } from '../../../invariants/programs/program.js';
-import type { Entry } from '../../../invariants/programs/program-events.js';
-import { asJson, build, digestOf, observed, shown, SKIPPED, STARTED, thrown } from '../../../invariants/programs/values.js';
+import { firstIdOf, isHeld, resolved, unrolled } from '../../../invariants/clients/programs/flow.js';
+import { CORRUPTED, initialState, listed, type ModelReminder, STALLED, type State } from '../../../invariants/clients/programs/model.js';
+import type { Action, Program, Step } from '../../../invariants/clients/programs/program.js';
+import type { Entry } from '../../../invariants/clients/programs/program-events.js';
+import { asJson, build, digestOf, observed, shown, SKIPPED, STARTED, thrown } from '../../../invariants/clients/programs/values.js';
 import type { Micros, Platform } from '../../../src/core/ports.js';
 import { SECOND } from '../../../src/core/time.js';
 import type { Reminder } from '../../../src/kelpie/actor/actor.js';

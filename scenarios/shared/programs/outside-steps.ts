@@ -1,7 +1,7 @@
 /** The steps by which a generated program gets values from outside its actor: records, the time and randomness. */
-import { ERROR_CODES } from '../../../invariants/programs/model.js';
-import { LOSABLE_RECORD, type Source, type Step } from '../../../invariants/programs/program.js';
-import { build, shown, thrown } from '../../../invariants/programs/values.js';
+import { ERROR_CODES } from '../../../invariants/clients/programs/model.js';
+import { LOSABLE_RECORD, type Source, type Step } from '../../../invariants/clients/programs/program.js';
+import { build, shown, thrown } from '../../../invariants/clients/programs/values.js';
 import type { Platform } from '../../../src/core/ports.js';
 import type { Context } from '../../../src/kelpie/actor/define-actor.js';
 import { KelpieError, type KelpieErrorCode } from '../../../src/kelpie/values/errors.js';

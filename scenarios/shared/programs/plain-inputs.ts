@@ -1,7 +1,7 @@
 /** The time, timers and randomness of ordinary JavaScript, for generated actors. A scenario that uses them must adopt ambient calls. */
 import { randomUUID } from 'node:crypto';
 import timerPromises from 'node:timers/promises';
-import type { PlainSource, TimerKind } from '../../../invariants/programs/program.js';
+import type { PlainSource, TimerKind } from '../../../invariants/clients/programs/program.js';
 import type { Micros } from '../../../src/core/ports.js';
 
 export { replaceOrdinaryInputs } from '../../../src/kelpie/hosting/ordinary-inputs.js';

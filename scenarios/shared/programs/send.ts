@@ -1,8 +1,8 @@
 /** Makes a generated call through the public API of a client, a node or an actor, and reports it to the reference model. */
-import { argumentOf } from '../../../invariants/programs/model.js';
-import type { Call } from '../../../invariants/programs/program.js';
-import type { ProgramEventBody } from '../../../invariants/programs/program-events.js';
-import { asJson, digestOf, shown, thrown } from '../../../invariants/programs/values.js';
+import { argumentOf } from '../../../invariants/clients/programs/model.js';
+import type { Call } from '../../../invariants/clients/programs/program.js';
+import type { ProgramEventBody } from '../../../invariants/clients/programs/program-events.js';
+import { asJson, digestOf, shown, thrown } from '../../../invariants/clients/programs/values.js';
 import type { Tracer } from '../../../src/core/ports.js';
 import { isObject } from '../../../src/core/values.js';
 import type { Calls } from '../../../src/kelpie/calls/calls.js';

@@ -1,5 +1,5 @@
 /** What the seed chooses for generated actors besides their code: how their nodes differ from plain ones, and how long the cluster lives. */
-import { ACTOR_TYPES, LOSABLE_RECORD } from '../../../invariants/programs/program.js';
+import { ACTOR_TYPES, LOSABLE_RECORD } from '../../../invariants/clients/programs/program.js';
 import type { Hosts } from '../../../src/core/hosts.js';
 import type { Micros, NodeId, Platform, Random } from '../../../src/core/ports.js';
 import type { ActorType } from '../../../src/kelpie/actor/actor.js';

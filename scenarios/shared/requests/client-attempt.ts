@@ -1,5 +1,5 @@
 /** Makes generated requests with `KelpieClient`. Each attempt is an operation of the history, so it must also succeed in time. */
-import { type Answer, COMMANDS, isFields, named, PROFILES, type Request, textOf } from '../../../invariants/requests/request.js';
+import { type Answer, COMMANDS, isFields, named, PROFILES, type Request, textOf } from '../../../invariants/clients/requests/request.js';
 import type { TraceValue } from '../../../src/core/ports.js';
 import { type AgentResult, AgentService } from '../../../src/kelpie/agents/agent-service.js';
 import type { AgentSpec } from '../../../src/kelpie/agents/agent-state.js';

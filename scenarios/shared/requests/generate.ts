@@ -1,5 +1,5 @@
 /** Draws the requests of generated clients: every operation, with wrong input, failing commands and keys that were used before. */
-import { COMMANDS, LONG_TEXT, PROFILES, type Request } from '../../../invariants/requests/request.js';
+import { COMMANDS, LONG_TEXT, PROFILES, type Request } from '../../../invariants/clients/requests/request.js';
 import type { Micros, Random } from '../../../src/core/ports.js';
 import type { Operation } from '../../../src/core/run.js';
 import { SECOND } from '../../../src/core/time.js';

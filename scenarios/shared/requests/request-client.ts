@@ -1,6 +1,6 @@
 /** Sends generated requests through any interface of the runtime, and reports them for `requests-follow-the-model`. */
-import type { RequestEventBody } from '../../../invariants/requests/request-events.js';
-import { type Answer, isFields, type Request } from '../../../invariants/requests/request.js';
+import type { RequestEventBody } from '../../../invariants/clients/requests/request-events.js';
+import { type Answer, isFields, type Request } from '../../../invariants/clients/requests/request.js';
 import type { Clock, Micros, Tracer } from '../../../src/core/ports.js';
 import { SECOND } from '../../../src/core/time.js';
 import { firstProfileOf, KEPT, KEYS, OTHERS, RENEWED, type RequestOperation, type Surface } from './generate.js';

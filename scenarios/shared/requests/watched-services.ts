@@ -1,7 +1,7 @@
 /** Reports what agents send to their services and get back, for `requests-follow-the-model`. */
 import type { ChatCompletion } from 'openai/resources/chat/completions';
-import { plainRequest } from '../../../invariants/requests/conversation.js';
-import type { RequestEventBody } from '../../../invariants/requests/request-events.js';
+import { plainRequest } from '../../../invariants/clients/requests/conversation.js';
+import type { RequestEventBody } from '../../../invariants/clients/requests/request-events.js';
 import { type Bytes, ServiceError, type ServiceRequest, type Services, type Tracer, type TraceValue } from '../../../src/core/ports.js';
 import { fromUtf8, utf8 } from '../../../src/kelpie/values/json.js';
 

@@ -3,7 +3,7 @@
  * operation predicts from the model whether the memory accepts the change, and compares that with what happens. An invocation reads the
  * clock once, so that model and memory agree on which entries have expired.
  */
-import { mismatchOf } from '../../../invariants/requests/difference.js';
+import { mismatchOf } from '../../../invariants/clients/requests/difference.js';
 import type { Actor, ActorContext, ActorType } from '../../../src/kelpie/actor/actor.js';
 import { KelpieError, type KelpieErrorCode } from '../../../src/kelpie/values/errors.js';
 import { type ActorRef, actorRef } from '../../../src/kelpie/values/ids.js';

@@ -2,7 +2,7 @@
  * The actor `alarm`: sets, cancels and serves reminders. The state counts how often it rang, and each ring has a key that names the due time.
  * So a due time that takes effect twice shows in the two counts.
  */
-import type { Sequences } from '../../../invariants/actor-state/state-consistency.js';
+import type { Sequences } from '../../../invariants/specs/actor-state/state-consistency.js';
 import type { Actor, ActorContext, ActorType, Reminder } from '../../../src/kelpie/actor/actor.js';
 import { KelpieError } from '../../../src/kelpie/values/errors.js';
 import { type ActorRef, actorRef } from '../../../src/kelpie/values/ids.js';

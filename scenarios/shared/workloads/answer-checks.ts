@@ -2,7 +2,7 @@
  * What a request alone says about its answer: its form, and the values that do not depend on other operations. Everything else about answers
  * follows from the history, and models in `invariants/` judge it.
  */
-import { isFields } from '../../../invariants/requests/request.js';
+import { isFields } from '../../../invariants/clients/requests/request.js';
 import type { TraceValue } from '../../../src/core/ports.js';
 
 /** Says why an answer cannot be right. Undefined if it can be. */

@@ -4,7 +4,7 @@ import type { Json } from '../../../src/kelpie/values/json.js';
 import type { Micros } from '../../../src/core/ports.js';
 import type { Operation } from '../../../src/core/run.js';
 import { courier, ledger, type LedgerAudit, type Move } from './bank.js';
-import type { Transfer } from '../../../invariants/bookkeeping/transfer.js';
+import type { Transfer } from '../../../invariants/shared/transfer.js';
 import { all, type AnswerCheck, hasFormOf, isExactly, isSorted } from './answer-checks.js';
 import { type HistoryEntry, type History, type Outcome, LONG_DEADLINE_MICROS } from './history.js';
 import type { WorkloadClient } from '../builders/kelpie-scenario.js';

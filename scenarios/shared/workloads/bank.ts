@@ -3,9 +3,9 @@
  * Every change leaves a receipt with the name of its operation, so that an audit can explain each balance. State and keys both hold a
  * sequence number that grows with every change, so that a commit of only one of them shows.
  */
-import type { Transfer } from '../../../invariants/bookkeeping/transfer.js';
-import type { Audit } from '../../../invariants/responses/conservation.js';
-import type { Sequences } from '../../../invariants/actor-state/state-consistency.js';
+import type { Transfer } from '../../../invariants/shared/transfer.js';
+import type { Audit } from '../../../invariants/clients/responses/conservation.js';
+import type { Sequences } from '../../../invariants/specs/actor-state/state-consistency.js';
 import type { Actor, ActorContext, ActorType } from '../../../src/kelpie/actor/actor.js';
 import { KelpieError } from '../../../src/kelpie/values/errors.js';
 import { type ActorRef, actorRef } from '../../../src/kelpie/values/ids.js';

@@ -3,7 +3,7 @@
  * the state counts the notes. So a read shows commits that were lost, applied twice or only half applied. A diary is a notebook that also
  * writes in `onActivate` and `onDeactivate`.
  */
-import type { Sequences } from '../../../invariants/actor-state/state-consistency.js';
+import type { Sequences } from '../../../invariants/specs/actor-state/state-consistency.js';
 import type { Actor, ActorContext, ActorType } from '../../../src/kelpie/actor/actor.js';
 import { KelpieError } from '../../../src/kelpie/values/errors.js';
 import { type ActorRef, actorRef } from '../../../src/kelpie/values/ids.js';

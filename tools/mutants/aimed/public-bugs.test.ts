@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { catalogue } from '../../../runner/real-node/built-in-catalogue.js';
+import { catalogue } from '../../../scenarios/deployed/built-in-catalogue.js';
 import { mixOf, scenarioOfSeed } from '../../../runner/cases/seed-scenario.js';
 import { firedChecks } from './fired-checks.js';
 import { PUBLIC_BUGS } from './fixtures/public-bugs.js';

@@ -1,6 +1,6 @@
 /** Turns what the scripted model says into a completion, in the ways in which providers differ. */
 import type { ChatCompletion, ChatCompletionMessage, ChatCompletionMessageFunctionToolCall } from 'openai/resources/chat/completions';
-import type { Fields } from '../../../../invariants/requests/request.js';
+import type { Fields } from '../../../../invariants/clients/requests/request.js';
 import type { Random } from '../../../../src/core/ports.js';
 import type { Trait } from './traits.js';
 

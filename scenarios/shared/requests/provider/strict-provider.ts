@@ -3,8 +3,8 @@
  * of its client. It runs at the client's end of the simulated network, so it knows that its `Retry-After` has arrived.
  */
 import type { ChatCompletionCreateParamsNonStreaming as ChatRequest } from 'openai/resources/chat/completions';
-import { type ProviderEvent, stepNameOf } from '../../../../invariants/requests/request-events.js';
-import { isFields } from '../../../../invariants/requests/request.js';
+import { type ProviderEvent, stepNameOf } from '../../../../invariants/clients/requests/request-events.js';
+import { isFields } from '../../../../invariants/clients/requests/request.js';
 import {
   type Micros,
   type Platform,

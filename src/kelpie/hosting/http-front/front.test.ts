@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type HttpPeers, openHttpPeers } from '../../../../runner/real-node/fixtures/http-peers.js';
+import { type HttpPeers, openHttpPeers } from '../../../../scenarios/deployed/fixtures/http-peers.js';
 import { freePort } from '../../../fixtures/free-ports.js';
 import { newAuthority } from '../../../real/fixtures/certificates.js';
 import { defineActor, KelpieError, type NodeOptions, type RunningNode, startNode } from '../../../../runner/entries/kelpie.js';

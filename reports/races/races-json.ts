@@ -1,5 +1,0 @@
-import { jsonDocument } from '../json-document.js';
-import { formatOf } from '../own-mark.js';
-import type { RacesReport } from './races-report.js';
-
-export const racesJson = (report: RacesReport): string => jsonDocument({ ...formatOf('races-report'), ...report });
