@@ -109,7 +109,7 @@ export class SecretFinder {
     const bytes = [...new TextEncoder().encode(secret)];
     const quoted = [secret, ...inQuotes(secret)].flatMap((text) => [text, inJson(text)]);
     for (const spelling of [...quoted, ...inUrls(secret), ...inHtml(secret), ...inBase64(bytes).slice(0, 2)]) this.#words.add(spelling);
-    const longestFirst = [...this.#words].sort((a, b) => b.length - a.length).map((word) => RegExp.escape(word));
+    const longestFirst = [...this.#words].sort((a, b) => b.length - a.length).map((word) => word.replace(/[^\w\s]/g, '\\$&'));
     this.#anyWord = new RegExp(String.raw`${WORD_START}(?:${longestFirst.join('|')})${WORD_END}`, 'g');
   }
 
