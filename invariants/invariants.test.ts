@@ -233,7 +233,7 @@ describe.each(invariants.map((invariant) => [invariant.id, invariant] as const))
     const found = badExamples.map(([, [, lines]]) => judge(invariant, lines) as ViolationDetails);
     for (const { event, witnesses = [] } of found) expect(witnesses).not.toContain(event);
     const hasWitness = found.some(({ witnesses = [] }) => witnesses.length > 0);
-    expect(hasWitness).toBe(!SHOWN_BY_ONE_EVENT.has(id));
+    expect(hasWitness, 'pass the earlier events to violationAt, or list the id in SHOWN_BY_ONE_EVENT').toBe(!SHOWN_BY_ONE_EVENT.has(id));
   });
 
   it.each(Object.entries(undecided))('is undecided for %s', (_, lines) => {
