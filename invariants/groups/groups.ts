@@ -268,6 +268,7 @@ export const reminders = groupOf({
     'commit.resolved',
     'commit.start',
     'lease.renew',
+    'operation.resume',
     'reminder.void',
     'rollback',
   ],

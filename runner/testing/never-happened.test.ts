@@ -110,7 +110,7 @@ test('a rollout that can change no host is reported', async () => {
   expect(await outcomeOf(upgrading(OLD_FORMAT), { rollouts: ['mixed'] })).toBe('idle-rollout');
 });
 
-test.each(['0.7', '0.8'] as const)('the run without faults fails only a test that asks for none, with defaults %s', async (defaults) => {
+test('the run without faults fails only a test that asks for none', async () => {
   const onlyAtFirst = (): SimulationProgram => {
     let runs = 0;
     return async (sim) => {
@@ -119,6 +119,6 @@ test.each(['0.7', '0.8'] as const)('the run without faults fails only a test tha
       sim.assert(runs++ > 0, 'no restart');
     };
   };
-  expect(await outcomeOf(onlyAtFirst(), { defaults, faults: ['crash/kill'] })).toBe('never-happened/first-run-passes');
-  expect(await outcomeOf(onlyAtFirst(), { defaults })).not.toMatch(/^$|never-happened/);
+  expect(await outcomeOf(onlyAtFirst(), { faults: ['crash/kill'] })).toBe('never-happened/first-run-passes');
+  expect(await outcomeOf(onlyAtFirst(), {})).not.toMatch(/^$|never-happened/);
 });

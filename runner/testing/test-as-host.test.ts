@@ -121,7 +121,7 @@ describe('what the test leaves pending', () => {
         setTimeout(() => undefined, 5).unref();
         setTimeout(callback, 20, sim)[isReferenced ? 'ref' : 'unref']();
       };
-    for (const defaults of ['0.7', '0.8', '0.10'] as const) expect(await outcomeOf({ defaults }, leaving(false))).toBe('pass fails-later');
+    expect(await outcomeOf({}, leaving(false))).toBe('pass fails-later');
     expect(await outcomeOf({}, leaving(true))).toContain('late');
   });
 

@@ -30,8 +30,8 @@ function doorWith(name, config, options = {}) {
   return mappingOf('the test', { module: join(folder, 'Door.tla'), config: join(folder, name), ...options });
 }
 
-async function concluded(all, lines, { ended = { verdict: 'pass' }, tlc = false, defaults } = {}) {
-  const specs = new RunSpecs(await waysOf(all, { defaults }), { tlc, defaults });
+async function concluded(all, lines, { ended = { verdict: 'pass' }, tlc = false } = {}) {
+  const specs = new RunSpecs(await waysOf(all), { tlc });
   for (const [index, text] of lines.entries()) specs.observe({ index, at: index, node: 'n1', body: { type: 'log' }, text });
   const violations = specs.violations();
   return specs.conclude({ violations, spec: specs.report(), ...(violations.length > 0 ? { verdict: 'spec-divergence' } : ended) });

@@ -2,10 +2,10 @@ import { describe, expect, test } from 'vitest';
 import { randomOf } from '../../sim/random.js';
 import { lab, labActor } from '../fixtures/lab.js';
 import { actorRef } from '../values/ids.js';
-import { CountingAdmission, CountingIntake } from '../calls/intake.js';
+import { Admission, Intake } from '../calls/intake.js';
 import { Lane } from '../primitives/lane.js';
 import { type Candidate, placementStrategies } from './placement.js';
-import { LatchedStopSignal } from '../primitives/stop-signal.js';
+import { StopSignal } from '../primitives/stop-signal.js';
 
 const node = (name: string, count: number, capacity = 10): Candidate => ({ node: name, count, capacity });
 
@@ -39,7 +39,7 @@ describe('placement', () => {
 
 describe('intake', () => {
   test('limits the open calls, and after `close` refuses new ones and resolves when the last one has left', async () => {
-    const intake = new CountingIntake(2);
+    const intake = new Intake(2);
     expect([intake.enter(0), intake.enter(0), intake.enter(0)]).toEqual(['in', 'in', 'full']);
     // Calls of another depth have a limit of their own.
     expect([intake.enter(1), intake.open]).toEqual(['in', 3]);
@@ -57,7 +57,7 @@ describe('intake', () => {
   });
 
   test('limits the calls for each actor, and keeps nothing for actors without calls', () => {
-    const admission = new CountingAdmission(2);
+    const admission = new Admission(2);
     const [a, b] = [actorRef('x', 'a').key, actorRef('x', 'b').key];
     expect([admission.enter(a), admission.enter(a), admission.enter(a), admission.enter(b)]).toEqual([1, 2, undefined, 1]);
     admission.leave(a);
@@ -66,7 +66,7 @@ describe('intake', () => {
 });
 
 test('a stop signal is kept until a node waits for it', async () => {
-  const signal = new LatchedStopSignal();
+  const signal = new StopSignal();
   const early = signal.wait();
   signal.raise();
   await early;
