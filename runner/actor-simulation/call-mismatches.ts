@@ -5,7 +5,7 @@ import { parseActorKey } from '../../src/kelpie/values/ids.js';
 import type { CodeLines } from './code-lines.js';
 import type { FailAt } from './unseen-errors.js';
 
-export function judgeMismatch(body: CallMismatch, stage: Pick<Stage<unknown>, 'option' | 'caveat'>, lines: CodeLines, fail: FailAt): void {
+export function judgeMismatch(body: CallMismatch, stage: Pick<Stage, 'option' | 'caveat'>, lines: CodeLines, fail: FailAt): void {
   const remedy = remedyOf(body.how);
   if (stage.option('failsOnCallMismatch') !== false) {
     const seen = `${mismatchText(body)}; ${remedy}. If an operator may drop such an operation, set failsOnCallMismatch: false`;

@@ -2,7 +2,7 @@
 // @module-tag slow
 import { beforeAll, describe, expect, test } from 'vitest';
 import { hasChromium } from '../fixtures/chromium.js';
-import { HOOK_MS_MAX, readerOf, textOf } from './fixtures/reader.js';
+import { readerOf, textOf } from './fixtures/reader.js';
 
 const { project, open, shell } = readerOf({
   'other.config.js': "export default { test: { include: ['*.check.js'], server: { deps: { external: [/\\/dist\\//] } } } };",

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { CASE_IN_PAGE, dataIn } from '../../reports/page/document.js';
 import { hasChromium } from '../fixtures/chromium.js';
-import { HOOK_MS_MAX, readerOf, textOf } from './fixtures/reader.js';
+import { readerOf, textOf } from './fixtures/reader.js';
 
 const PASSWORD = 'madeUp7c1e55b09d3f42aa';
 

@@ -9,7 +9,7 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { built } from '../fixtures/built.js';
 import { hasChromium } from '../fixtures/chromium.js';
 import { COUNTER_FILES, LOSING_SEED } from '../fixtures/counter-project.js';
-import { HOOK_MS_MAX, readerOf, textOf } from './fixtures/reader.js';
+import { readerOf, textOf } from './fixtures/reader.js';
 
 const { failurePage } = (await import(built('reports/page/failure-page.js'))) as typeof import('../../reports/page/failure-page.js');
 const { pageAssets } = (await import(built('runner/pages/failure-file.js'))) as typeof import('./failure-file.js');

@@ -61,7 +61,7 @@ export function drawApplicationRollout(random: Random, workload: WithApplication
   return { ...rollout, awaitsCall: true, atMicros: random.fork('first').int(SECOND), gapMicros: SECOND / 10 };
 }
 
-export function applicationActors({ clock, random }: Platform, { workload, isPrevious = false }: Stage<unknown>): readonly ActorType[] {
+export function applicationActors({ clock, random }: Platform, { workload, isPrevious = false }: Stage): readonly ActorType[] {
   const deployment = { clock, random: random.fork('applications'), isPrevious };
   return [Tally, ...applicationsOf(workload).flatMap((application) => application.actors(deployment))];
 }
@@ -70,10 +70,10 @@ const ownersOfRuns = new Attached<Hosts, ReadonlyMap<Application, Owner>>();
 
 export class ApplicationClient {
   readonly #context: ClientContext;
-  readonly #stage: Stage<unknown>;
+  readonly #stage: Stage;
   readonly #owners: ReadonlyMap<Application, Owner>;
 
-  constructor(context: ClientContext, stage: Stage<unknown>) {
+  constructor(context: ClientContext, stage: Stage) {
     this.#context = context;
     this.#stage = stage;
     this.#owners = ownersOfRuns.get(stage.hosts) ?? new Map(applicationsOf(stage.workload).map((one) => [one, one.owner()]));

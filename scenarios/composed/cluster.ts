@@ -128,7 +128,7 @@ export class Cluster {
 
 const clusters = new Attached<Hosts, Cluster>();
 
-export function clusterOf({ hosts, workload, servers }: Stage<unknown>): Cluster {
+export function clusterOf({ hosts, workload, servers }: Stage): Cluster {
   const cluster = clusters.get(hosts) ?? new Cluster(workload, servers as Servers, outsideWorldOf(hosts).nodes); // the simulator starts the nodes of this scenario
   clusters.set(hosts, cluster);
   return cluster;

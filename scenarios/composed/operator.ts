@@ -23,7 +23,7 @@ async function perform(platform: Platform, cluster: Cluster, part: TroublePart, 
 }
 
 /** Ignores the operations of workloads. */
-export async function operate(platform: Platform, stage: Stage<unknown>, operations: readonly Operation[]): Promise<void> {
+export async function operate(platform: Platform, stage: Stage, operations: readonly Operation[]): Promise<void> {
   const acts = operations.filter((operation) => troubleOf(operation) !== undefined);
   const allowHealing = acts.length === 0 ? undefined : stage.delayHealing();
   if (allowHealing === undefined) return;

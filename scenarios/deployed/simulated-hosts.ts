@@ -50,9 +50,9 @@ const originAt = (host: string): string => `http://${host}:${HTTP_PORT}`;
 export const FRONTS: HttpFronts = { origins: NODES.map(dnsName).map(originAt), token: TOKEN };
 
 /** With those that were replaced. */
-const started = new Attached<Stage<unknown>, readonly HostHandle<number>[]>();
+const started = new Attached<Stage, readonly HostHandle<number>[]>();
 
-const configurationOf = (node: NodeId, { knobs }: Stage<unknown>, servicesHost: NodeId): object => ({
+const configurationOf = (node: NodeId, { knobs }: Stage, servicesHost: NodeId): object => ({
   node,
   listen: { host: '0.0.0.0', port: PEER_PORT },
   peers: Object.fromEntries(NODES.filter((other) => other !== node).map((other) => [other, { host: dnsName(other), port: PEER_PORT }])),
@@ -67,7 +67,7 @@ const configurationOf = (node: NodeId, { knobs }: Stage<unknown>, servicesHost: 
 });
 
 /** Resolves when the nodes have formed a cluster. They start again whenever they end. */
-export async function startHosts(platform: Platform, stage: Stage<unknown>, servicesHost: NodeId): Promise<void> {
+export async function startHosts(platform: Platform, stage: Stage, servicesHost: NodeId): Promise<void> {
   const host = hostStarter(stage.hosts, stage.withinBudget ? environment : redeploying);
   host(servicesHost, serveServices, { outside: true });
   const all: HostHandle<number>[] = [];
@@ -114,7 +114,7 @@ export const callCounter: CounterCall = async (host, id, operation) => {
 };
 
 /** Fails the run if an operator would find something wrong. */
-export async function checkNodes(platform: Platform, stage: Stage<unknown>, withinBudget = true): Promise<void> {
+export async function checkNodes(platform: Platform, stage: Stage, withinBudget = true): Promise<void> {
   const complaint = await operatorComplaint(platform.clock, FRONTS, started.get(stage) ?? [], withinBudget);
   new Checks(platform, stage, environment).assert(complaint === undefined, complaint ?? 'the cluster is whole');
 }

@@ -123,7 +123,7 @@ function onlooker({ readsClock: _takesTime, print: _emits, asserts: _counts, ...
 export class Checks {
   readonly errors: ErrorRule;
   readonly #platform: Platform;
-  readonly #stage: Stage<unknown>;
+  readonly #stage: Stage;
   readonly #environment: Environment | undefined;
   readonly #always = new Map<string, { readonly check: () => boolean | string | void; readonly call: Error }>();
   /** Invariants that were never evaluated so far. */
@@ -139,7 +139,7 @@ export class Checks {
   #failed = false;
   #hasEnded = false;
 
-  constructor(platform: Platform, stage: Stage<unknown>, environment?: Environment) {
+  constructor(platform: Platform, stage: Stage, environment?: Environment) {
     this.#platform = platform;
     this.#stage = stage;
     this.#environment = environment;

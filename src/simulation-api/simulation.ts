@@ -79,7 +79,7 @@ export interface StartedHost {
 export interface Running {
   readonly sim: Sim;
   readonly checks: Checks;
-  readonly stage: Stage<unknown>;
+  readonly stage: Stage;
   readonly started: ReadonlyMap<NodeId, StartedHost>;
 }
 
@@ -110,7 +110,7 @@ const EXPLORED_OPERATIONS = 4;
 const chaosLengths = (workloadMicros: Micros): readonly Micros[] =>
   CHAOS_FACTORS.map((factor) => Math.max(CHAOS_MICROS_MIN, factor * workloadMicros));
 
-const workloadOf = ({ workload }: Pick<Stage<unknown>, 'workload'>): SimulationWorkload => workload as SimulationWorkload;
+const workloadOf = ({ workload }: Pick<Stage, 'workload'>): SimulationWorkload => workload as SimulationWorkload;
 
 export function simulation(name: string, program: SimulationProgram): Simulation;
 export function simulation(name: string, options: SimulationOptions, program: SimulationProgram): Simulation;

@@ -15,10 +15,10 @@ export class RunTimeout {
   usesSim = false;
   readonly ofTest: TestTimeout;
   readonly #clock: Clock;
-  readonly #stage: Stage<unknown>;
+  readonly #stage: Stage;
   #reject: ((error: Error) => void) | undefined;
 
-  constructor(ofTest: TestTimeout, clock: Clock, stage: Stage<unknown>) {
+  constructor(ofTest: TestTimeout, clock: Clock, stage: Stage) {
     this.ofTest = ofTest;
     this.#clock = clock;
     this.#stage = stage;

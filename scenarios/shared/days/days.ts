@@ -64,7 +64,7 @@ export class Days {
   /** Create it before the first call of the phase. */
   constructor(
     platform: Platform,
-    { calendar = REAL_TIME, knobs }: Pick<Stage<unknown>, 'knobs'> & { readonly calendar?: Calendar },
+    { calendar = REAL_TIME, knobs }: Pick<Stage, 'knobs'> & { readonly calendar?: Calendar },
     { rests = 0, expiring }: DaysOptions = {},
   ) {
     this.#platform = platform;

@@ -35,7 +35,7 @@ const MESSAGE: ProbeDesign = { name: 'a message to an agent', roundsBefore: 1, m
 const probes = new Attached<Hosts, ClusterProbe>();
 
 /** The probe of a run whose workload asks for one. */
-export function clusterProbe(stage: Stage<unknown>): ClusterProbe | undefined {
+export function clusterProbe(stage: Stage): ClusterProbe | undefined {
   const { capacity = ROOM_MIN, mailbox = ROOM_MIN } = stage.knobs;
   if (probes.get(stage.hosts) === undefined && stage.workload['isMeasured'] === true && Math.min(capacity, mailbox) >= ROOM_MIN)
     probes.set(stage.hosts, new ClusterProbe(stage));
@@ -50,7 +50,7 @@ class ClusterProbe {
   #transactions = 0;
   #requests = 0;
 
-  constructor(stage: Stage<unknown>) {
+  constructor(stage: Stage) {
     this.#mayForget = capacitiesOf(stage.knobs).forgottenSenders < REAL_CAPACITIES.forgottenSenders;
     this.#calls = new Probe(CALLS, stage);
     this.#message = new Probe(MESSAGE, stage);

@@ -11,7 +11,7 @@ const FEW = 3;
 const MANY = 20;
 const STARTS: ProbeDesign = { name: 'the start of new actors', roundsBefore: 1, margins: { micros: 10_000 }, recoveryMicros: 2 * SECOND };
 
-export async function measureCrowd(context: ClientContext, stage: Stage<unknown>): Promise<void> {
+export async function measureCrowd(context: ClientContext, stage: Stage): Promise<void> {
   const [node = ''] = nodesInService(stage);
   let started = 0;
   const start = async (length: number): Promise<Figures> => {

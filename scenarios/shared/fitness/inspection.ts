@@ -21,11 +21,7 @@ const COUNTERS = numbered('inspected', 3);
 export type CounterCall = (node: NodeId, id: string, operation: 'add' | 'get') => Promise<number | undefined>;
 
 /** Measures the cluster as it is now. Resolves to the function that measures it again, which does nothing in a run with faults. */
-export async function beginInspections(
-  platform: Platform,
-  stage: Stage<unknown>,
-  call: CounterCall,
-): Promise<(when: string) => Promise<void>> {
+export async function beginInspections(platform: Platform, stage: Stage, call: CounterCall): Promise<(when: string) => Promise<void>> {
   if (stage.quietSinceMicros() !== 0) return () => Promise.resolve();
   const probe = new Probe(INSPECTION, stage);
   const round = async (): Promise<Figures> => {

@@ -57,7 +57,7 @@ const figuresOf = (items: readonly KeyValue[]): Figures => ({
   storedBytes: items.reduce((sum, { key, value }) => sum + key.length + value.length, 0),
 });
 
-export async function createAndDelete({ platform, client }: ClientContext, stage: Stage<unknown>): Promise<void> {
+export async function createAndDelete({ platform, client }: ClientContext, stage: Stage): Promise<void> {
   const probe = new Probe(LEFTOVERS, stage);
   probes.set(stage.hosts, probe);
   await probe.measureBefore(async () => figuresOf(await readLeftovers(platform)));
@@ -75,7 +75,7 @@ export async function createAndDelete({ platform, client }: ClientContext, stage
   restore();
 }
 
-export async function measureLeftovers({ platform }: ClientContext, { hosts }: Stage<unknown>): Promise<void> {
+export async function measureLeftovers({ platform }: ClientContext, { hosts }: Stage): Promise<void> {
   let left: readonly KeyValue[] = [];
   const round = async (): Promise<Figures> => figuresOf((left = await readLeftovers(platform)));
   const when = (): string => ['after their kept times', ...left.map(({ key }) => `in ${JSON.stringify(keyText(key))}`)].join(', ');

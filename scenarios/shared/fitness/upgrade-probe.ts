@@ -42,13 +42,13 @@ async function round(context: ClientContext, nodes: readonly NodeId[]): Promise<
 
 const probes = new Attached<Hosts, Probe>();
 
-export function measureBeforeRollout(context: ClientContext, stage: Stage<unknown>): Promise<void> {
+export function measureBeforeRollout(context: ClientContext, stage: Stage): Promise<void> {
   const probe = new Probe(DESIGN, stage);
   probes.set(stage.hosts, probe);
   return probe.measureBefore(() => round(context, serverIds(stage.workload)));
 }
 
-export async function measureAfterRollout(context: ClientContext, { hosts, workload, rollout }: Stage<unknown>): Promise<void> {
+export async function measureAfterRollout(context: ClientContext, { hosts, workload, rollout }: Stage): Promise<void> {
   const isMixed = rollout?.isUpgraded() !== true;
   const again = (): Promise<Figures> => round(context, serverIds(workload));
   // Newer code should have written the state, which older code then refuses.

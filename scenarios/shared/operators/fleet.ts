@@ -25,7 +25,7 @@ export class Fleet {
   #named = 0;
 
   /** A run has one, which `fleetOf` finds. It starts `size` hosts at once. */
-  constructor({ hosts }: Stage<unknown>, size: number, design: FleetDesign) {
+  constructor({ hosts }: Stage, size: number, design: FleetDesign) {
     this.design = design;
     fleets.set(hosts, this);
     while (this.places.length < size) this.add();
@@ -51,14 +51,14 @@ export class Fleet {
   }
 }
 
-export function fleetOf({ hosts }: Pick<Stage<unknown>, 'hosts'>): Fleet {
+export function fleetOf({ hosts }: Pick<Stage, 'hosts'>): Fleet {
   const fleet = fleets.get(hosts);
   if (fleet === undefined) throw new Error('this scenario has no fleet; start one in its setup');
   return fleet;
 }
 
 /** While none is, clients try them all. */
-export function nodesInService({ hosts, workload }: Pick<Stage<unknown>, 'hosts' | 'workload'>): readonly NodeId[] {
+export function nodesInService({ hosts, workload }: Pick<Stage, 'hosts' | 'workload'>): readonly NodeId[] {
   const fleet = fleets.get(hosts);
   if (fleet === undefined) return serverIds(workload);
   return fleet.inService.size > 0 ? [...fleet.inService] : fleet.names;

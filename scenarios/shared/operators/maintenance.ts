@@ -68,7 +68,7 @@ export async function admit(clock: Clock, fleet: Fleet, hosts: readonly FleetHos
 }
 
 /** The program of the operator. */
-export async function maintain(platform: Platform, stage: Stage<unknown>, work: readonly Maintenance[], call: CounterCall): Promise<void> {
+export async function maintain(platform: Platform, stage: Stage, work: readonly Maintenance[], call: CounterCall): Promise<void> {
   const operator = new Operator(platform.clock, fleetOf(stage), await beginInspections(platform, stage, call));
   await performOnSchedule(platform, work, (maintenance) => operator.perform(maintenance));
 }

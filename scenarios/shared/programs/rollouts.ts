@@ -22,7 +22,7 @@ export function drawProgramRollout(random: Random, workload: Workload, workMicro
 }
 
 /** Undefined in a run without a rollout. */
-export function nodeVersion({ rollout, isPrevious, workload }: Stage<unknown>): number | undefined {
+export function nodeVersion({ rollout, isPrevious, workload }: Stage): number | undefined {
   if (rollout === undefined) return undefined;
   return isPrevious === true ? PREVIOUS_VERSION : (deployedVersion(workload) ?? PREVIOUS_VERSION);
 }

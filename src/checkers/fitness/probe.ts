@@ -26,7 +26,7 @@ export const USER_PROBE: ProbeDesign = { name: 'an operation', roundsBefore: 3, 
 export type RoundFigures = Figures & { readonly kinds?: ReadonlyMap<string, Figures> };
 export type Round = () => Promise<RoundFigures>;
 
-type ProbeStage = Pick<Stage<unknown>, 'evenOutNetwork' | 'judged' | 'asked'>;
+type ProbeStage = Pick<Stage, 'evenOutNetwork' | 'judged' | 'asked'>;
 
 const PAUSE_MICROS_FIRST: Micros = SECOND / 4;
 const PAUSE_MICROS_MAX: Micros = 4 * SECOND;

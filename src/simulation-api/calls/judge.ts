@@ -51,13 +51,13 @@ export function attempt(work: () => unknown, ended: (outcome: Outcome) => void):
 export const withoutStack = <E extends Error>(error: E): E => Object.assign(error, { stack: `${error.name}: ${error.message}` });
 
 export class Judge {
-  readonly stage: Stage<unknown>;
+  readonly stage: Stage;
   readonly leftovers: Leftovers;
   readonly #checks: Checks;
   readonly #environment: Environment | undefined;
   #isProvoked = false;
 
-  constructor(stage: Stage<unknown>, checks: Checks, environment: Environment | undefined, leftovers: Leftovers) {
+  constructor(stage: Stage, checks: Checks, environment: Environment | undefined, leftovers: Leftovers) {
     this.stage = stage;
     this.leftovers = leftovers;
     this.#checks = checks;

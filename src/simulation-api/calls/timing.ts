@@ -54,12 +54,12 @@ export class Timing {
   bound = NO_WAIT;
   longWaitsBegun = 0;
   readonly #process: Ambient;
-  readonly #stage: Stage<unknown>;
+  readonly #stage: Stage;
   /** Each takes one call of a callback, the oldest first. */
   readonly #nested = new Set<(callback: string, isReentrant: boolean) => void>();
   readonly #longWaits = new Set<Promise<void>>();
 
-  constructor(process: Ambient, stage: Stage<unknown>) {
+  constructor(process: Ambient, stage: Stage) {
     this.#process = process;
     this.#stage = stage;
   }
