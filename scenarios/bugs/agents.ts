@@ -69,7 +69,8 @@ export const agentBugs: readonly KelpieBug[] = [
             ...Object.fromEntries(['get', 'has', 'list', 'range', 'set', 'delete'].map((name) => [name, (key, ...rest) => of(key)[name](key, ...rest)])),
             clear: () => own.clear(),
             writes() {
-              const [mine, shared] = [own.writes(), memory.writes()];
+              const mine = own.writes();
+              const shared = memory.writes();
               return { cleared: mine.cleared, entries: new Map([...mine.entries, ...shared.entries]), bytes: mine.bytes + shared.bytes };
             },
           };`,

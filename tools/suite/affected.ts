@@ -1,11 +1,7 @@
 /** What `.ci/run --since` may leave out. It follows from the import rules: Kelpie and `races` import nothing from each other. */
+import type { TestFile } from './tiers.js';
 
 export type Product = 'kelpie' | 'races';
-
-export interface TestFile {
-  readonly path: string;
-  readonly source: string;
-}
 
 const KELPIE = /^(?:src\/kelpie|invariants|specs|scenarios|runner\/actor-simulation)\//;
 /** With the servers, on which it runs services. */

@@ -20,8 +20,13 @@ export function mayHaveTests(source: string, tier: Tier): boolean {
   return own === tier || (own === 'quick' && /\btags\b|@module-tag/.test(source) && source.includes(tier));
 }
 
-/** The path from `root` and the source of each test file. */
-export function testFiles(root: string, directory = ''): { path: string; source: string }[] {
+export interface TestFile {
+  readonly path: string;
+  readonly source: string;
+}
+
+/** Their paths are relative to `root`. */
+export function testFiles(root: string, directory = ''): TestFile[] {
   return readdirSync(join(root, directory), { withFileTypes: true }).flatMap((entry) => {
     const path = posix.join(directory, entry.name);
     if (entry.isDirectory()) return /^(?:\.|dist\b|node_modules$)/.test(entry.name) ? [] : testFiles(root, path);

@@ -55,11 +55,8 @@ function directory(): string {
   return chosenDirectory;
 }
 
-function digestOfSource(path: string): string {
-  const digest = sourceDigests.get(path) ?? hash('sha1', readFileSync(join(packageRoot(), path)));
-  sourceDigests.set(path, digest);
-  return digest;
-}
+const digestOfSource = (path: string): string =>
+  sourceDigests.getOrInsertComputed(path, () => hash('sha1', readFileSync(join(packageRoot(), path))));
 
 /** It covers the code too, because a restored cache may have a damaged file. */
 const digestOf = (inputs: readonly string[], code: string): string =>

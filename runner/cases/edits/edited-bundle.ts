@@ -22,9 +22,7 @@ const compiled = new Map<string, string>();
 
 function runtimeSource(path: string, edited: string | undefined): string {
   if (edited !== undefined) return withAssertionValues(path, edited);
-  const source = compiled.get(path) ?? withAssertionValues(path, readFileSync(path, 'utf8'));
-  compiled.set(path, source);
-  return source;
+  return compiled.getOrInsertComputed(path, () => withAssertionValues(path, readFileSync(path, 'utf8')));
 }
 
 function editing(root: string, { edits, shared }: BundleOrder): Plugin {
