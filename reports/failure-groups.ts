@@ -3,7 +3,6 @@ import { isAbsenceKind } from '../src/core/absence-kinds.js';
 import { PLANNED_NEEDS, isPlannedNeed } from '../src/core/planned-needs.js';
 import { EFFECT_WORDS, isFaultEffect, OUTAGES, severityOf } from '../src/core/fault-effects.js';
 import type { Seed, Verdict } from '../src/core/run.js';
-import { groupTitle } from './group-title.js';
 import { counted } from './text.js';
 
 export interface FailureRuns {
@@ -64,8 +63,6 @@ export interface ListedGroup extends FailureRuns, Urgency {
   readonly message: string;
   readonly scenario: string;
   readonly scenarios: Readonly<Record<string, number>>;
-  /** The message, for a reader. */
-  readonly title: string;
   readonly kind: FailureGroup;
   /** One, or all those of its kind that are outages and not accepted. None where only TLC disagrees. */
   readonly causes: readonly FailureCause[];
@@ -109,7 +106,7 @@ export function listedGroups(storm: {
   readonly chosenBySeed?: true;
   readonly scenarios: readonly { readonly id: string; readonly seeds: number }[];
 }): readonly ListedGroup[] {
-  const listed = storm.failures.flatMap((kind): Omit<ListedGroup, 'title'>[] => {
+  const listed = storm.failures.flatMap((kind): ListedGroup[] => {
     const among = storm.scenarios.filter(({ id }) => storm.chosenBySeed === true || Object.hasOwn(scenariosOf([kind], kind), id));
     const runs = among.reduce((sum, { seeds }) => sum + seeds, 0);
     const { causes: all = [] } = kind;
@@ -137,7 +134,7 @@ export function listedGroups(storm: {
         };
       });
   });
-  return listed.sort(byUrgency).map((group) => ({ ...group, title: groupTitle(group.message) }));
+  return listed.sort(byUrgency);
 }
 
 function wordsOf(need: string): string {

@@ -17,9 +17,9 @@ export const github: StormReporter = {
       .filter(isOpen)
       .slice(0, ANNOTATIONS_MAX)
       .map((group) => {
-        const { title, count } = group;
+        const { message, count } = group;
         const details = [`${counted(count, 'failing seed')}${version}`, printedCommand(group), ...causeLines(group)];
-        return annotation('error', `${groupScenarios(group)}: ${title}`, details.join('\n'));
+        return annotation('error', `${groupScenarios(group)}: ${message}`, details.join('\n'));
       });
     const missed = failsCoverage(storm) ? failingGapsOf(storm) : gapsOf(storm);
     if (missed.length > 0)

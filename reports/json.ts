@@ -3,7 +3,8 @@ import { jsonDocument } from './json-document.js';
 import type { Run } from '../src/core/run.js';
 import type { RunReporter, SmallerReport } from './reporter.js';
 
-const violationsOf = ({ violations }: Run): readonly object[] => violations.map((violation) => ({ ...violation, seenInIds: undefined }));
+const violationsOf = ({ violations }: Run): readonly object[] =>
+  violations.map((violation) => ({ ...violation, seenInIds: undefined, seenAfterSentence: undefined }));
 
 function smallerJson({ run, explanation, from, to, saved, reproduce }: SmallerReport): object {
   const { verdict, reason, traceHash } = run;

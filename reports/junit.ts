@@ -54,7 +54,7 @@ function scenarioCases(storm: StormReport): TestCase[] {
 }
 
 const groupText = (group: ListedGroup): string =>
-  [group.title, ...causeLines(group), counted(group.count, 'seed'), printedCommand(group)].join('\n  ');
+  [group.message, ...causeLines(group), counted(group.count, 'seed'), printedCommand(group)].join('\n  ');
 
 function undecidedCases(storm: StormReport): TestCase[] {
   const message = storm.failedBeforeSeeds?.join(' ') ?? whyUndecided(storm);

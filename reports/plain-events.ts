@@ -1,16 +1,13 @@
 /** Events in plain words, one sentence each. The sentence of a type stands beside the type. */
-import { isLockWait } from '../src/core/observed.js';
 import { describing, meaningOf } from '../src/core/event-descriptions.js';
 import { type TraceEvent, WORLD_SENTENCES } from '../src/core/trace.js';
 import { maskedInEvent } from './credentials.js';
-import { plainFinding, plainOperations } from './keyed-operations.js';
 import { fieldsOf, printableLines } from './text.js';
 
 const WORLD_EVENTS = describing(WORLD_SENTENCES);
 
 const ERROR_LENGTH_MAX = 1_000;
 const ERROR_BEGINNING = 40;
-const FILES_MAX = 3;
 
 /** Text of a program for a report, with its line ends. */
 export const shownLines = (text: string): string => printableLines(maskedInEvent(text).replace(/(?:\r?\n)+$/, ''));
@@ -22,12 +19,11 @@ const onOneLine = (lines: string): string => lines.replaceAll('\n', '\\n');
 export const shownText = (text: string): string => onOneLine(shownLines(text));
 
 /** An event of HTTP, SQL or Redis in the words of its protocol. */
-function protocolWords({ body, observed, meaning }: TraceEvent): string | undefined {
+function protocolWords({ body, observed }: TraceEvent): string | undefined {
   if (observed?.request === undefined) return undefined;
   const { request, result = '' } = observed;
   const exchange = result === '' ? request : `${request} -> ${result}`;
   if (body.type === 'send' && 'to' in body) return `responds to ${String(body.to)}: ${exchange}`;
-  if (isLockWait(body.type)) return meaning?.sentence?.replace(/: .*/s, () => `: ${request}`);
   if (body.type === 'request' && 'to' in body) return `sends to ${String(body.to)}: ${request}`;
   if (body.type === 'answer' && 'from' in body) return `gets the response of ${String(body.from)}: ${exchange}`;
   if (body.type !== 'handle' || !('from' in body) || request === '') return undefined;
@@ -37,8 +33,8 @@ function protocolWords({ body, observed, meaning }: TraceEvent): string | undefi
 }
 
 /** The simulator's `skip` belongs to no host. One with a host is an event of the user's program. */
-const worldWords = ({ body, node }: TraceEvent): string | undefined =>
-  body.type === 'skip' && node !== '' ? undefined : meaningOf(WORLD_EVENTS, body)?.sentence;
+const worldWords = ({ body, node, details }: TraceEvent): string | undefined =>
+  body.type === 'skip' && node !== '' ? undefined : meaningOf(WORLD_EVENTS, body, details)?.sentence;
 
 /** What an event says, without its time and node. */
 export function plainLines(event: TraceEvent): string {
@@ -49,27 +45,13 @@ export function plainLines(event: TraceEvent): string {
     messageWords(event) ??
     protocolWords(event) ??
     meaning?.sentence ??
-    withPaths(worldWords(event), event) ??
+    worldWords(event) ??
     `${body.type} ${fieldsOf(body, ['type'])}`.trimEnd();
-  return shownLines(withPlainOperations(withError(sentence, event), event));
+  return shownLines(withError(sentence, event));
 }
 
 /** The same on one line. */
 export const plainWords = (event: TraceEvent): string => onOneLine(plainLines(event));
-
-/** Adds the new path of a rename, or the files that a crash has found unsynced. */
-function withPaths(sentence: string | undefined, { body, details }: TraceEvent): string | undefined {
-  if (sentence === undefined || body.type !== 'disk') return sentence;
-  const { to, files } = details ?? {};
-  if (typeof to === 'string') return sentence.replace(` ${String(Reflect.get(body, 'path'))}`, (path) => `${path} to ${to}`);
-  if (!Array.isArray(files) || files.length === 0) return sentence;
-  return `${sentence}: ${[...files.slice(0, FILES_MAX), ...(files.length > FILES_MAX ? ['...'] : [])].join(', ')}`;
-}
-
-function withPlainOperations(sentence: string, { body }: TraceEvent): string {
-  if (body.type === 'workload.call' || body.type === 'workload.result') return plainOperations(sentence);
-  return body.type === 'check.failed' ? plainFinding(Reflect.get(body, 'check'), sentence) : sentence;
-}
 
 /** Adds the text of the event's error, unless the sentence has it. A sentence may end with its beginning. */
 export function withError(sentence: string, { body, details }: TraceEvent): string {

@@ -69,12 +69,12 @@ function verdictText(storm: StormReport, paint: ChalkInstance): string {
 }
 
 function groupLines(group: ListedGroup, nth: number, all: readonly ListedGroup[], loud: (text: string) => string): string[] {
-  const { kind, title, count, seeds, smallest } = group;
+  const { kind, message, count, seeds, smallest } = group;
   const named = seeds.slice(0, SEEDS_MAX).join(', ');
   const more = count > Math.min(SEEDS_MAX, seeds.length) ? `, and ${grouped(count - Math.min(SEEDS_MAX, seeds.length))} more` : '';
   const firstOfKind = all.findIndex((other) => other.kind === kind) + 1;
   return [
-    `${nth}. ${loud(printable(title))}${firstOfKind === nth ? '' : ` (same symptom as ${firstOfKind})`}`,
+    `${nth}. ${loud(printable(message))}${firstOfKind === nth ? '' : ` (same symptom as ${firstOfKind})`}`,
     ...indented(causeLines(group)),
     seeds.length === 0
       ? `   ${groupScenarios(group)}, ${counted(count, 'guided run')}; the smallest has ${counted(smallest.events, 'event')}`
@@ -90,7 +90,7 @@ const runningLines = ({ running }: StormReport): string[] =>
 
 const indented = (lines: readonly string[]): string[] => lines.map((line) => `   ${printable(line)}`);
 
-const acceptedLines = (group: ListedGroup): string[] => [`Known: ${printable(group.title)}`, ...indented(causeLines(group)), ''];
+const acceptedLines = (group: ListedGroup): string[] => [`Known: ${printable(group.message)}`, ...indented(causeLines(group)), ''];
 
 function howToAccept(open: readonly ListedGroup[]): string[] {
   const files = new Set(open.flatMap(({ causes, kind }) => (causes.some(({ id }) => id !== null) ? (kind.acceptedFile ?? []) : [])));

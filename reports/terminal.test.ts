@@ -235,7 +235,7 @@ describe('the report', () => {
   });
 
   test('of a history says in plain words what is wrong', () => {
-    const seen = 'ben: read ["x",null] = ["x",null] is impossible after ann: write ["x",1]';
+    const seen = 'ben: read x -> null is impossible after ann: write x 1';
     const violation = { ...broken.violations[0], invariant: 'linearizability', seen, history: { operations: [], stuck: 0 } };
     const text = reportOf({ ...broken, case: { ...drawn, workload: { ...drawn.workload, hosts: [] } }, violations: [violation] });
     expect(text).toContain('Violated: linearizability. A client got a result that no order of the operations can explain.');

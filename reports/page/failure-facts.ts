@@ -9,7 +9,7 @@ import type { Explanation } from '../explanation.js';
 import { faultsSentence, turningEvent, turningSentence } from '../explanation-text.js';
 import { hasFired } from '../fault-starts.js';
 import type { FindingWords } from '../../runner/races/report/races-report.js';
-import { assertionIn, seenText, stepText } from '../headline.js';
+import { assertionIn, claimOf, seenText, stepText } from '../headline.js';
 import { furtherLines } from '../plain-log.js';
 import { wordsOf } from '../story/happenings.js';
 import { clockTime, counted, describeFault, describeNetwork, describeStrategy, duration, printable, printableLines } from '../text.js';
@@ -188,29 +188,30 @@ function expectationOf(run: Run): Pick<PageFacts, 'expected' | 'seen'> {
     violations: [violation],
     pending,
     reason = '',
+    briefReason = reason,
   } = run;
   // The headline of a failed assertion is what was seen.
   if (violation?.invariant === 'assert') return {};
   if (violation !== undefined)
     return { expected: printableLines(violation.expected), seen: printableLines(violation.assertion?.summary ?? seenText(violation)) };
-  // The reason says how long the run has waited, and then what for.
-  const [waited = ''] = reason.split(': ');
   return pending.length === 0 || isCutShort(run)
     ? {}
-    : { expected: 'everything settles once the faults have ended', seen: printable(waited) };
+    : { expected: 'everything settles once the faults have ended', seen: printable(briefReason) };
 }
 
-function headlineOf({ violations: [violation], pending, verdict, assertion }: Run, { headline }: Explanation): string {
+function headlineOf(run: Run, { headline }: Explanation): string {
+  const { violations, pending, verdict, assertion, briefReason = headline } = run;
+  const [violation] = violations;
   if (violation?.history?.stuck !== undefined && violation.history.isWeak !== true)
     return 'No order of the operations explains every result.';
   // The simulator numbers its steps otherwise than the page its events.
-  if (verdict === 'hang') return sentence(headline.replace(/ in event \d+,(?: on the world,)?/, ''));
+  if (verdict === 'hang') return sentence(briefReason);
   // These begin with the user's own text, or with the name of a host.
   if (violation?.invariant === 'assert' || (violation === undefined && verdict === 'crash'))
     return printable(assertion?.summary ?? headline);
   if (verdict === 'nondeterminism') return sentence(headline);
   // The label before the headline says already that something is violated.
-  return sentence(violation === undefined ? (pending[0] ?? headline) : headline.replace(/^Violated: /, ''));
+  return sentence(violation === undefined ? (pending[0] ?? headline) : claimOf(violation, run.case));
 }
 
 /** Names such as `n2` keep their first letter. */

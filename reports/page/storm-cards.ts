@@ -38,7 +38,7 @@ function commandOf(group: ListedGroup, page: SavedPage | undefined, setting: Com
 }
 
 export function cardOf(group: ListedGroup, page: SavedPage | undefined, setting: CommandSetting): string {
-  const { title, count, smallest } = group;
+  const { message, count, smallest } = group;
   const link =
     page &&
     `<a href="${escaped(encodeURI(page.address))}">Open ${page.isShrunk ? 'the shrunk case of ' : ''}seed ${text(String(smallest.seed))}</a>`;
@@ -49,7 +49,7 @@ export function cardOf(group: ListedGroup, page: SavedPage | undefined, setting:
   };
   return [
     `<article class="card${isOpen(group) ? '' : ' accepted'}">`,
-    `<header><h3>${text(title)}</h3>${link ?? ''}</header>`,
+    `<header><h3>${text(message)}</h3>${link ?? ''}</header>`,
     `<dl>${Object.entries(rows)
       .flatMap(([name, value]) => (value === '' ? [] : `<dt>${name}</dt><dd>${value}</dd>`))
       .join('')}</dl>`,

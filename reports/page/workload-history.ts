@@ -2,7 +2,6 @@
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { Run } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { plainOperations } from '../keyed-operations.js';
 import type { FaultEpisode } from '../overview/overview.js';
 import { plainWords } from '../plain-events.js';
 
@@ -55,7 +54,8 @@ export function workloadHistoryOf(
     const { node: client, at, index } = event;
     const body = event.body as WorkloadEvent;
     if (body.type !== 'workload.call' && body.type !== 'workload.result') continue;
-    const text = plainOperations(body.text);
+    const step = event.meaning?.operationStep;
+    const text = byId.get(body.id)?.text ?? (step !== undefined && 'text' in step ? step.text : body.text);
     const common = { client, text, words: plainWords(event), event: index, fromMicros: byId.get(body.id)?.fromMicros ?? at };
     const end =
       body.type === 'workload.call' ? { toMicros: run.simMicros, outcome: 'unknown' as const } : { toMicros: at, outcome: body.outcome };

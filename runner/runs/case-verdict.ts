@@ -41,7 +41,7 @@ export const expectedOf = ({ verdict, invariant, identity, signature, traceHash 
   traceHash,
 });
 
-type FailedRun = Pick<Run, 'verdict' | 'violations' | 'reason' | 'thrown'> & Partial<Pick<Run, 'case' | 'otherHosts'>>;
+type FailedRun = Pick<Run, 'verdict' | 'violations' | 'reason' | 'thrown' | 'uncaught'> & Partial<Pick<Run, 'case' | 'otherHosts'>>;
 type Judged = FailedRun & Pick<Run, 'traceHash' | 'events'> & Partial<Moment>;
 
 export function verdictOf(run: Judged, effects = ''): CaseVerdict {
@@ -76,10 +76,10 @@ export const verdictWithin = (verdict: CaseVerdict, horizon: Horizon | undefined
     : verdict;
 
 /** Without a violation, the verdict is the check. */
-export function failedCheckOf({ verdict, violations: [first], reason = '', thrown, case: run }: FailedRun): FailedCheck {
+export function failedCheckOf({ verdict, violations: [first], reason = '', thrown, uncaught, case: run }: FailedRun): FailedCheck {
   if (first !== undefined) return first;
   const place = verdict === 'crash' ? placeOf({ stack: reason }, reason.split('\n    at ')[0], run?.calls !== undefined) : undefined;
-  return { invariant: verdict, seen: reason, ...(place && { place, finding: thrown ?? '' }) };
+  return { invariant: verdict, seen: reason, ...(uncaught && { uncaught }), ...(place && { place, finding: thrown ?? '' }) };
 }
 
 /** The id of the invariant that a failure violates, or else its verdict. See `Variation.onlyCheck`. */

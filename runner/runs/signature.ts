@@ -1,11 +1,18 @@
 /** Describes a failure in one line: the violated invariant and what was seen, without the parts that differ from seed to seed. */
 import { masked } from '../../reports/credentials.js';
-import { MESSAGE_LENGTH_MAX } from '../../reports/group-title.js';
 import type { Run, Violation } from '../../src/core/run.js';
 import { userLine } from './source-lines.js';
 
 /** Precedes the line of the user's code that threw. Signatures of saved cases may lack it. */
 export const THROWN_AT = ' at ';
+
+/** Of a signature, of what a message has seen, and of what it has expected. */
+const MESSAGE_LENGTH_MAX = 160;
+/** A list ends after its last whole item, and other text after its last whole word. */
+const CUT_END = /, (?:(?!, ).){0,40}$| \S{0,40}$/;
+
+const shortened = (text: string): string =>
+  text.length <= MESSAGE_LENGTH_MAX ? text : `${text.slice(0, MESSAGE_LENGTH_MAX).replace(CUT_END, '')} ...`;
 
 type Failure = Pick<Run, 'verdict' | 'violations' | 'reason' | 'assertion'>;
 
@@ -26,7 +33,7 @@ export function messageOf({ verdict, violations: [first], reason = '', assertion
   const line = gistOf(masked(first?.seen ?? assertion?.summary ?? reason), (first === undefined ? assertion : first.assertion)?.details);
   const where = first === undefined && verdict === 'crash' ? userLine(reason) : undefined;
   return (
-    `${first?.invariant ?? (assertion === undefined ? verdict : 'assert')}${line === '' ? '' : `: ${line}`}`.slice(0, MESSAGE_LENGTH_MAX) +
+    shortened(`${first?.invariant ?? (assertion === undefined ? verdict : 'assert')}${line === '' ? '' : `: ${line}`}`) +
     (where === undefined ? '' : `${THROWN_AT}${where}`) +
     (first === undefined ? '' : expectation(first)) +
     (first?.step === undefined ? '' : `; in the step '${first.step.name}' of ${first.step.drill}`)
@@ -46,7 +53,7 @@ function gistOf(message: string, details?: readonly string[]): string {
 function expectation({ expected, statement, history }: Violation): string {
   if (expected === statement || history !== undefined) return '';
   const [line = ''] = masked(expected).split('\n');
-  return `; expected: ${line.slice(0, MESSAGE_LENGTH_MAX)}`;
+  return `; expected: ${shortened(line)}`;
 }
 
 function signature(what: string, details: string): string {

@@ -39,7 +39,7 @@ const graphOf = ({ tracker }: SpecWay): StateGraph | undefined => (tracker !== u
 /** What the judges of its steps need of a run, and may change. */
 export type Concluded = Pick<
   Run,
-  'verdict' | 'violations' | 'reason' | 'spec' | 'caveats' | 'thrown' | 'isUnhandledRejection' | 'assertion'
+  'verdict' | 'violations' | 'reason' | 'briefReason' | 'spec' | 'caveats' | 'thrown' | 'uncaught' | 'isUnhandledRejection' | 'assertion'
 >;
 
 export class RunSpecs implements RunConformance {
@@ -155,7 +155,8 @@ export class RunSpecs implements RunConformance {
     }
     const after = verdictAfter(run.verdict, judgements, this.#eventOf);
     if (after !== undefined) {
-      const { reason: _reason, thrown: _thrown, assertion: _assertion, isUnhandledRejection: _isRejection, ...rest } = run;
+      const { reason: _reason, briefReason: _brief, ...withoutReason } = run;
+      const { thrown: _thrown, uncaught: _uncaught, assertion: _assertion, isUnhandledRejection: _isRejection, ...rest } = withoutReason;
       return { ...rest, spec, ...after } as R;
     }
     let { violations } = run;
@@ -240,11 +241,12 @@ function withReasons(
   const explained = violations.map((violation) => {
     const same = rejections.find(({ invariant, event }) => invariant === violation.invariant && event === violation.event);
     if (same === undefined) return violation;
-    const { sentence, seen } = same;
+    const { sentence, seen, seenAfterSentence = seen } = same;
     const worded = { ...violation, ...(sentence && { sentence }) };
-    if (engine === 'tlc') return { ...worded, expected: `${violation.expected}. ${seen.replace(`${sentence}: `, '')}` };
+    if (engine === 'tlc') return { ...worded, expected: `${violation.expected}. ${seenAfterSentence}` };
     // A mistake of the mapping has no place in the spec, and keeps its remedy.
-    return violation.spec === undefined ? violation : { ...worded, seen, seenInIds: violation.seenInIds ?? violation.seen };
+    if (violation.spec === undefined) return violation;
+    return { ...worded, seen, ...(sentence && { seenAfterSentence }), seenInIds: violation.seenInIds ?? violation.seen };
   });
   return [...explained, ...rejections.filter(({ invariant }) => violations.every((one) => one.invariant !== invariant))];
 }

@@ -42,10 +42,10 @@ export type OperationOutcome = 'succeeded' | 'completed' | 'failed' | 'indetermi
 
 /**
  * The beginning of an operation of some `kind`, or its end. `id` is the same in both, and unique on its host. `detail` is a part of its kind that
- * was not known at its beginning.
+ * was not known at its beginning. `text` is the operation with its input, for the chart of a workload.
  */
 export type OperationStep =
-  | { readonly id: string; readonly kind: string }
+  | { readonly id: string; readonly kind: string; readonly text?: string }
   | { readonly id: string; readonly outcome: OperationOutcome; readonly detail?: string | undefined };
 
 export interface EventDescription<Body = EventFields> {

@@ -2,7 +2,7 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import { utf8ToBytes } from '@noble/hashes/utils.js';
 import { ANY_SCRIPT, messageForm, type Spelling, WORD } from './message-form.js';
-import type { Caveat, Violation } from './run.js';
+import type { Caveat, Run, Violation } from './run.js';
 import { withoutSecrets } from './secrets/known-secrets.js';
 
 export const IDENTITY = /^[\da-f]{8}$/;
@@ -16,12 +16,12 @@ export const shortDigest = (parts: readonly unknown[]): string =>
 export const withoutHosts = (check: string, hosts: readonly string[]): string =>
   hosts.includes(check) ? check : check.replace(WORD, (word) => (hosts.includes(word) ? '#' : word));
 
-export type FailedCheck = Pick<Violation, 'invariant' | 'finding' | 'place' | 'seen'>;
+export type FailedCheck = Pick<Violation, 'invariant' | 'finding' | 'place' | 'seen' | 'seenInIds'> & Pick<Run, 'uncaught'>;
 
-const formOf = ({ invariant, seen }: FailedCheck, hosts: readonly string[], spelling: Spelling): readonly string[] =>
+const formOf = ({ invariant, seen, seenInIds = seen }: FailedCheck, hosts: readonly string[], spelling: Spelling): readonly string[] =>
   messageForm(
     invariant,
-    withoutSecrets(seen, () => '0'),
+    withoutSecrets(seenInIds, () => '0'),
     hosts,
     spelling,
   );
@@ -46,7 +46,8 @@ export function checkIdentity(
   const wording = check.place?.wording;
   if (wording === undefined) return placeIdentity(check, hosts, spelling);
   // An uncaught error has its host and its name before its message.
-  const around = check.invariant === 'crash' ? (/^.*? crashed: .*?: /.exec(check.seen)?.[0] ?? '') : '';
+  const name = /^.*?: /.exec(check.uncaught?.line ?? '')?.[0];
+  const around = name === undefined ? '' : `${check.uncaught?.host} crashed: ${name}`;
   const constant = new Set(`${wording} ${around}`.match(spelling.word)?.flatMap((word) => messageForm('assert', word, hosts, spelling)));
   return identityWith(
     check,

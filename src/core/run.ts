@@ -211,6 +211,8 @@ export interface Violation {
   readonly seen: string;
   /** Of a step that TLC rejects: what is wrong with it, in the words of the spec's comments. */
   readonly sentence?: string;
+  /** Present if `seen` begins with that sentence: the rest of it. */
+  readonly seenAfterSentence?: string;
   /** Replaces `seen` in signatures and ids of failure groups, which users store. So `seen` can be reworded. */
   readonly seenInIds?: string;
   readonly atMicros: Micros;
@@ -371,6 +373,11 @@ export interface Asked {
 /** What real servers have answered in some runs, encrypted. With these, the same runs need no server. */
 export type ServerAnswers = Readonly<Record<string, string>>;
 
+export interface UncaughtError {
+  readonly host: NodeId;
+  readonly line: string;
+}
+
 /** Three-valued verdict of one invariant. */
 export type Judgement = 'holds' | 'violated' | 'unknown';
 
@@ -385,10 +392,14 @@ export interface Run {
   readonly withinBudget: boolean;
   /** One sentence that explains a verdict without a violation (crash, hang, limits). */
   readonly reason?: string;
+  /** Of a run that did not converge, or that the watchdog stopped: `reason` without what is pending, and without the number of the event. */
+  readonly briefReason?: string;
   /** Of a failed simulation: the hosts that it has started and its case does not list, such as clients that end. */
   readonly otherHosts?: readonly NodeId[];
   /** The name and any code of the uncaught error that has ended the run, such as `Error ENOENT`. */
   readonly thrown?: string;
+  /** The host that has died of an uncaught error, and the first line of that error. */
+  readonly uncaught?: UncaughtError;
   /** Present if nothing has thrown that error: a promise was rejected with it, and had no handler. */
   readonly isUnhandledRejection?: true;
   /** Present if that error is a failed assertion. */

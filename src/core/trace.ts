@@ -5,7 +5,7 @@
 import type { Micros, NodeId, ProgramEvent, TraceValue } from './ports.js';
 import type { Observed } from './observed.js';
 import { hex } from './values.js';
-import { type EventDescriptions, type EventMeaning, meaningOf } from './event-descriptions.js';
+import { type EventDescriptions, type EventFields, type EventMeaning, meaningOf } from './event-descriptions.js';
 
 /** Emitted by the simulated world. Invariants, goals and specs never get packets: `deliver`, `lose`, and `send` without a `port`. */
 export type WorldEvent =
@@ -20,6 +20,7 @@ export type WorldEvent =
       readonly managed?: true;
       readonly version?: string;
     }
+  /** Reports prefer the detail `shown` to the reason, which is part of the hash. */
   | { readonly type: 'kill'; readonly reason: string }
   | { readonly type: 'stop' }
   | { readonly type: 'exit'; readonly code?: number }
@@ -67,7 +68,9 @@ export type WorldEvent =
 type EventOfType<Body, Type> = Body extends { readonly type: infer Types } ? (Type extends Types ? Body : never) : never;
 
 /** What each type of event says in plain words, after the name of the node: `n1` + `starts again`. */
-export type Sentences<Body extends ProgramEvent> = { readonly [Type in Body['type']]: (event: EventOfType<Body, Type>) => string };
+export type Sentences<Body extends ProgramEvent> = {
+  readonly [Type in Body['type']]: (event: EventOfType<Body, Type>, details?: EventFields) => string;
+};
 
 /** `1.2 s`, `20 ms`, `50 µs`: a time for readers, with two digits. */
 export function roughly(micros: Micros): string {
@@ -127,6 +130,14 @@ const DISK_DAMAGE: Readonly<Record<string, (path: string, outcome: string) => st
   swap: () => 'gets the disk of another host',
 };
 
+const FILES_MAX = 3;
+
+/** Those that a crash has found. */
+function unsyncedFiles(files: unknown): string {
+  if (!Array.isArray(files) || files.length === 0) return '';
+  return `: ${[...files.slice(0, FILES_MAX), ...(files.length > FILES_MAX ? ['...'] : [])].join(', ')}`;
+}
+
 export const WORLD_SENTENCES: Sentences<WorldEvent> = {
   phase: ({ phase, round }) => (round === undefined ? PHASES[phase] : `round ${round}: ${PHASES[phase]}`),
   skip: ({ micros }) => `lets ${roughly(micros)} pass`,
@@ -134,10 +145,10 @@ export const WORLD_SENTENCES: Sentences<WorldEvent> = {
     const name = version === 'previous' || version === 'current' ? `the ${version} version` : version;
     return `${reason === 'restart' ? 'starts again' : 'starts'}${name === undefined ? '' : ` with ${name}`}`;
   },
-  kill: ({ reason }) =>
+  kill: ({ reason }, { shown } = {}) =>
     reason === 'fault at a suspension point'
       ? 'is killed in the middle of its work'
-      : `is killed: ${reason.replace(/^disk: killed |(?<=^power loss) \(.*\)$/, '')}`,
+      : `is killed: ${typeof shown === 'string' ? shown : reason}`,
   stop: () => 'is asked to stop',
   exit: ({ code }) => (code === undefined ? 'has finished' : `exits with code ${code}`),
   crash: ({ error }) => `throws ${error}`,
@@ -152,10 +163,12 @@ export const WORLD_SENTENCES: Sentences<WorldEvent> = {
   deliver: ({ from }) => `gets a message from ${from}`,
   lose: ({ from, to, why }) => `the message from ${from} to ${to} is lost: ${why}`,
   connection: ({ to, port, outcome }) => `loses its connection to ${to}:${port}: ${outcome}`,
-  disk: ({ operation, path, outcome, disk }) =>
-    typeof disk === 'string'
-      ? `${disk} ${DISK_DAMAGE[operation]?.(path, outcome) ?? `has a fault of its disk: ${operation}`}`
-      : `${DISK_VERBS[operation] ?? `does a ${operation} of`} ${path}${outcome === 'ok' ? '' : `: ${outcome === 'forgotten' ? FORGOTTEN : outcome}`}`,
+  disk({ operation, path, outcome, disk }, { to, files } = {}) {
+    if (typeof disk === 'string')
+      return `${disk} ${DISK_DAMAGE[operation]?.(path, outcome) ?? `has a fault of its disk: ${operation}`}${unsyncedFiles(files)}`;
+    const paths = typeof to === 'string' ? `${path} to ${to}` : path;
+    return `${DISK_VERBS[operation] ?? `does a ${operation} of`} ${paths}${outcome === 'ok' ? '' : `: ${outcome === 'forgotten' ? FORGOTTEN : outcome}`}`;
+  },
   database({ operation, outcome, code, key }) {
     if (outcome === 'committed') return 'has committed its transaction';
     if (outcome === 'damaged') return `damages the record ${JSON.stringify(key)} in the database`;

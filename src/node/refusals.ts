@@ -3,7 +3,6 @@
  * feature. Packages probe for optional features in this way. The run then has a caveat, since the program may have skipped something.
  */
 import type { RunningProcess } from '../core/environment.js';
-import { refusalText } from '../core/refusal.js';
 import { framesBelow } from '../sim/guard/gate.js';
 import { authorOf, FRAMES_DEEP, PLATFORM, USER } from './call-sites.js';
 
@@ -56,7 +55,7 @@ export function refusalOf(process: RunningProcess, api: string): Error {
     id: `refused/${api}`,
     text: `A program used ${api}${inPackage()}, which cannot be simulated, and got an error. If it needs that: ${remedy}.`,
   });
-  return Object.assign(new Error(refusalText(process.platform.node, api, remedy)), {
+  return Object.assign(new Error(process.refusal(process.platform.node, api, remedy)), {
     code: 'ERR_FEATURE_UNAVAILABLE_ON_PLATFORM',
   });
 }

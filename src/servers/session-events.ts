@@ -89,10 +89,11 @@ function sentenceOf(event: StatementEvent): string {
 
 const STATEMENT: EventDescription<StatementEvent> = { sentence: sentenceOf, importance: 48 };
 const FAILED_STATEMENT: EventDescription<StatementEvent> = { sentence: sentenceOf, importance: 56 };
-const WAIT: EventDescription<WaitEvent> = {
-  sentence: (event) => `makes ${nameOf(event)} wait for ${event.blockers.map(nameOf).join(' and ') || 'a lock'}: ${event.body}`,
+const describedWait = (observed: () => Observed): EventDescription<WaitEvent> => ({
+  sentence: (event) =>
+    `makes ${nameOf(event)} wait for ${event.blockers.map(nameOf).join(' and ') || 'a lock'}: ${observed().request ?? event.body}`,
   importance: 54,
-};
+});
 const ABANDONED: EventDescription<AbandonedEvent> = {
   sentence: ({ from, transaction }) => `rolls back transaction ${transaction} of ${from}, whose session has ended`,
   importance: 48,
@@ -142,7 +143,11 @@ export class SessionEvents {
   }
 
   waits(origin: Origin, text: string, blockers: readonly Origin[], beside: Beside): void {
-    this.#emit<WaitEvent>({ type: `${this.#maker}.wait`, ...origin, body: oneLine(text), blockers }, WAIT, beside);
+    this.#emit<WaitEvent>(
+      { type: `${this.#maker}.wait`, ...origin, body: oneLine(text), blockers },
+      describedWait(beside.observed),
+      beside,
+    );
   }
 
   sessionEnded(origin: Origin): void {

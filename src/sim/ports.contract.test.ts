@@ -8,6 +8,7 @@ import { SimCluster } from './database/cluster.js';
 import { HostNames } from './network/host-names.js';
 import { Kernel } from './kernel/kernel.js';
 import { Machine } from './hosts/machine.js';
+import { Refusals } from './hosts/refusals.js';
 import { Network } from './network/network.js';
 import { randomOf } from './random.js';
 import { SimServices } from './services/services.js';
@@ -63,6 +64,7 @@ class World {
         exited: () => true,
         serviceKind: () => undefined,
         isClient: () => false,
+        refusals: new Refusals(),
       });
       machine.boot('start');
     }

@@ -7,7 +7,10 @@ import type { TraceEvent } from '../core/trace.js';
 import type { CheckEvent } from './simulation-events.js';
 
 export type Evidence = Partial<
-  Pick<Violation, 'history' | 'wrongValues' | 'statement' | 'expected' | 'seen' | 'finding' | 'place' | 'isTimeout' | 'assertion'>
+  Pick<
+    Violation,
+    'history' | 'wrongValues' | 'statement' | 'expected' | 'seen' | 'seenInIds' | 'finding' | 'place' | 'isTimeout' | 'assertion'
+  >
 >;
 
 /** Evidence of failed checks. It is no part of their events, because it would change the hash of the trace. */

@@ -6,6 +6,7 @@ import { type HistoryEvent, type Invocation, invocationText, ONLY_UPDATES, type 
 import { checkWeak, findingsText, isWeak, UNREAD, type WeakModelName, type WeakResult } from '../checkers/weak/check-weak.js';
 import { evidenceOf, hasSucceeded } from '../checkers/weak/weak-checker.js';
 import type { Caveat, HistoryEvidence } from '../core/run.js';
+import { keyedOperationText } from './keyed-operations.js';
 import { isOperationFailed, type JsonValue, type OperationHistory } from './sim.js';
 
 const STEPS_MAX = 5_000_000;
@@ -18,6 +19,8 @@ export interface HistoryViolation {
   readonly finding?: string;
   readonly expected: string;
   readonly seen: string;
+  /** Replaces `seen` in reports, but not in the trace and in ids. */
+  readonly shown?: string;
   readonly evidence: HistoryEvidence | undefined;
 }
 
@@ -138,12 +141,14 @@ export class RecordedHistory implements OperationHistory {
     const checked = checkHistory(this.#model, name, this.#invocations, STEPS_MAX);
     const { result } = checked;
     if (result.verdict !== 'no') return withoutViolation(result.verdict, checked.hasCompared);
-    const order = result.prefix.slice(-SHOWN_MAX).map((operation) => inWords(checked.invocationOf(operation)));
-    const before = order.length === 0 ? 'at the beginning' : `after ${order.join(', ')}`;
+    const order = result.prefix.slice(-SHOWN_MAX).map((operation) => checked.invocationOf(operation));
+    const impossible = (words: typeof inWords): string =>
+      `${words(checked.invocationOf(result.stuck))} is impossible ${order.length === 0 ? 'at the beginning' : `after ${order.map(words).join(', ')}`}`;
     const violation = {
       check: this.check,
       expected: 'an order of the operations that gives every response',
-      seen: `${inWords(checked.invocationOf(result.stuck))} is impossible ${before}`,
+      seen: impossible(inWords),
+      ...(checked.hasKeys && { shown: impossible(inWordsWithKey) }),
       evidence: checked.evidence,
     };
     return { violation };
@@ -178,3 +183,9 @@ const withoutViolation = (verdict: string, hasCompared: boolean): Judgement =>
   verdict === 'unknown' ? { violation: 'unknown' } : { whyUndecided: hasCompared ? undefined : ONLY_UPDATES };
 
 const inWords = (invocation: Invocation): string => `${invocation.call.process}: ${invocationText(invocation)}`;
+
+function inWordsWithKey(invocation: Invocation): string {
+  const { call, answer } = invocation;
+  const text = keyedOperationText(call.f, call.value, answer?.value);
+  return text === undefined ? inWords(invocation) : `${call.process}: ${text}${answer === undefined ? ' without a response' : ''}`;
+}

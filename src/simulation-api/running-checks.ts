@@ -12,7 +12,8 @@ import type { Caveat } from '../core/run.js';
 import { type Evidence, keepEvidence, placeEvidence } from './checks.js';
 import type { Waiter } from './callers.js';
 import { type HistoryViolation, NAMESAKE, RecordedHistory } from './history.js';
-import type { CheckEvent } from './simulation-events.js';
+import { type CheckEvent, rewordedFailure } from './simulation-events.js';
+import { describeEvent } from '../core/event-descriptions.js';
 import { checkOptions, type OptionNames, rejectInput } from '../core/options.js';
 import { callStack } from '../sim/guard/call-stack.js';
 import { actingFor, running } from '../sim/guard/gate.js';
@@ -110,7 +111,8 @@ function attempt(check: () => unknown, isRetried: (error: unknown) => boolean): 
   }
 }
 
-const historyOf = ({ evidence, finding }: HistoryViolation): Evidence => ({
+const historyOf = ({ evidence, finding, seen, shown }: HistoryViolation): Evidence => ({
+  ...(shown !== undefined && { seen: shown, seenInIds: seen }),
   ...(evidence && { history: evidence }),
   ...(finding !== undefined && { finding }),
 });
@@ -398,6 +400,7 @@ export class Checks {
     this.#stage.held(check, 0);
     const event: CheckEvent = { type: 'check.failed', check, expected, seen };
     if (evidence !== undefined) keepEvidence(event, evidence);
+    if (evidence?.seenInIds !== undefined) describeEvent(event, rewordedFailure(evidence.seen ?? seen));
     this.#emit(event);
   }
 

@@ -3,7 +3,14 @@ import { callEvents } from '../core/call-events.js';
 import { withOperation } from '../core/operations/request-operation.js';
 import type { TraceValue } from '../core/ports.js';
 import type { Sentences } from '../core/trace.js';
-import { describing, type EventDescriptions, extended, type OperationOutcome, type OperationStep } from '../core/event-descriptions.js';
+import {
+  describing,
+  type EventDescription,
+  type EventDescriptions,
+  extended,
+  type OperationOutcome,
+  type OperationStep,
+} from '../core/event-descriptions.js';
 
 export { keepBeside } from '../sim/trace/event-sources.js';
 
@@ -41,12 +48,17 @@ export const shownBody = (value: unknown): string => {
   return text.length <= JSON_LENGTH_MAX ? text : `${text.slice(0, JSON_LENGTH_MAX)}...`;
 };
 
+const failsText = (seen: string): string => `fails: ${seen}`;
+
+/** Describes a failed check with other words than its event has. */
+export const rewordedFailure = (seen: string): EventDescription<CheckEvent> => ({ sentence: () => failsText(seen) });
+
 export const SIMULATION_SENTENCES: Sentences<SimulationEvent> = {
   request: ({ to, body }) => `sends a request to ${to}: ${shownBody(body)}`,
   handle: ({ from, body }) => `handles a request of ${from}: ${shownBody(body)}`,
   answer: ({ from, body }) => `gets the response of ${from}: ${shownBody(body)}`,
   'request.failed': ({ to, code }) => `gets no response from ${to}: ${code}`,
-  'check.failed': ({ seen }) => `fails: ${seen}`,
+  'check.failed': ({ seen }) => failsText(seen),
   'history.undecided': () => 'cannot judge a history: the search reached its bound',
   goal: ({ goal, reached }) => `${reached ? 'reaches' : 'has not reached'} the goal '${goal}'`,
   'rollout.call': () => 'calls sim.rollOut()',

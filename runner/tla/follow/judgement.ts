@@ -39,7 +39,7 @@ export function violationsOf({ module, engine, objections }: SpecJudgement, even
         statement,
         expected: `a step that ${accepts}${reason?.state === undefined ? '' : ` in the state ${withKeys(reason.state, objection)}`}`,
         // A reworded comment must not change the id of a failure.
-        ...(sentence ? { sentence, seen: `${sentence}: ${seen}`, seenInIds: seen } : { seen }),
+        ...(sentence ? { sentence, seen: `${sentence}: ${seen}`, seenAfterSentence: seen, seenInIds: seen } : { seen }),
         finding: at < 0 ? 'Init' : (stepAt(lines, at)[0]?.action ?? 'state'),
         atMicros: event?.at ?? 0,
         nodes: event === undefined || event.node === '' ? [] : [event.node],

@@ -159,7 +159,7 @@ function checkWith<State, Input>(object: HistoryModel<State, Input>) {
     const hasCompared = history.some(
       ({ output, invocation }) => output !== undefined && object.functions[invocation.call.f]?.output !== noResult,
     );
-    const checked = { result, operations, hasCompared, invocationOf };
+    const checked = { result, operations, hasCompared, hasKeys: isIndependent || object.isKeyed === true, invocationOf };
     if (result.verdict !== 'no') return checked;
     const { part: failing } = result;
     const own = history.filter(({ part }) => part === failing);

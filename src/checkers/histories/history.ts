@@ -50,6 +50,8 @@ export interface Checked {
   readonly operations: number;
   /** Whether a response has a result that could have been wrong. Mere acknowledgements fit every order. */
   readonly hasCompared: boolean;
+  /** Whether each operation concerns one key. */
+  readonly hasKeys: boolean;
   /** Present if the history has no valid order. */
   readonly evidence?: HistoryEvidence;
   /** A first value from which the history would be linearizable, if it fails only because of the first value. */

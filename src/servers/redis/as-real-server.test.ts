@@ -432,6 +432,7 @@ const REAL_PROCESS = {
   step: () => true,
   expiresAfter: () => undefined,
   caveat: () => undefined,
+  refusal: () => 'refused',
   judgeRedis: () => undefined,
   names: { find: () => 'client' },
   ambient: {
@@ -520,7 +521,7 @@ describe.skipIf(!hasRedis)(NAME, () => {
 function comparable(text: string, sent: readonly (readonly string[])[]): readonly string[] {
   const lines = text
     .replace(/(\$2\r\nid\r\n):\d+/g, '$1:1')
-    .replace(/ - host client used .*/g, '')
+    .replace(/ - refused$/gm, '')
     .split('\r\n');
   return sent.some(([name = '']) => UNORDERED.has(name)) ? lines.sort() : lines;
 }

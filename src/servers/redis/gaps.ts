@@ -3,7 +3,6 @@
  * it shows no bug, so the error is also a refusal.
  */
 import type { RunningProcess } from '../../core/environment.js';
-import { refusalText } from '../../core/refusal.js';
 import type { Peer } from './connection.js';
 import { ReplyError } from './reply.js';
 
@@ -59,7 +58,17 @@ function refusalFor({ state, peer }: Client, feature: string): string {
   if (PROBES.test(feature) || !isOfRealServer(feature)) return '';
   const { names, platform } = state.process;
   const host = names.find(peer.address.replace(/:\d+$/, '')) ?? platform.node;
-  return ` - ${refusalText(host, `the Redis command ${feature.slice(0, NAME_LENGTH_MAX)}`, REMEDY)}`;
+  return ` - ${state.process.refusal(host, `the Redis command ${feature.slice(0, NAME_LENGTH_MAX)}`, REMEDY)}`;
+}
+
+export class RefusedCommand extends ReplyError {
+  /** The end of the message; see `refusalFor`. */
+  readonly refusal: string;
+
+  constructor(reply: string, refusal: string) {
+    super(reply + refusal);
+    this.refusal = refusal;
+  }
 }
 
 export function notingGaps<T>(client: Client, work: () => T): T {
@@ -68,6 +77,6 @@ export function notingGaps<T>(client: Client, work: () => T): T {
   } catch (error) {
     if (!(error instanceof GapError)) throw error;
     noteGap(client.state.process, error.feature);
-    throw new ReplyError(error.message + refusalFor(client, error.feature));
+    throw new RefusedCommand(error.message, refusalFor(client, error.feature));
   }
 }

@@ -192,7 +192,8 @@ export class Session implements Disk {
 
   #kill(when: 'before' | 'after', { operation, path }: Request): void {
     const interrupted = when === 'before' ? { operation, path, isRepeated: false } : undefined;
-    this.device.host.kill(this.owner, `disk: killed ${when} ${operation} of ${path}`, interrupted);
+    const shown = `${when} ${operation} of ${path}`;
+    this.device.host.kill(this.owner, `disk: killed ${shown}`, { shown, interrupted });
   }
 
   /** The incarnation has ended. Returns how many pending changes were still carried out. */

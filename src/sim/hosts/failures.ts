@@ -1,7 +1,6 @@
 /** Decides what follows when a program fails: a handler of its own takes the error, its supervisor restarts it, or the run ends. */
 import type { Micros, NodeId } from '../../core/ports.js';
 import { comparableOutput } from '../../core/printed-output.js';
-import { refusalIn } from '../../core/refusal.js';
 import type { Caveat, Run } from '../../core/run.js';
 import type { Scenario } from '../../core/scenario.js';
 import type { TraceListener } from '../../core/trace.js';
@@ -15,10 +14,11 @@ import type { HostControl } from './hosts.js';
 import type { Kernel } from '../kernel/kernel.js';
 import type { Machine } from './machine.js';
 import type { Process } from '../kernel/process.js';
+import { Refusals } from './refusals.js';
 import { failedExit, restarted, UncaughtErrors } from './restart-caveats.js';
 
 /** What a run says about the error that has ended it. */
-export type Thrown = Pick<Run, 'thrown' | 'assertion' | 'isUnhandledRejection'>;
+export type Thrown = Pick<Run, 'thrown' | 'uncaught' | 'assertion' | 'isUnhandledRejection'>;
 
 export interface FailuresOptions {
   readonly kernel: Kernel;
@@ -55,6 +55,7 @@ const FOR_INTENDED_CRASH = "If its program is meant to crash and restart, set 'f
 const exitText = (code: number, printed = ''): string => `exit code ${code}, after printing ${JSON.stringify(printed)}`;
 
 export class Failures {
+  readonly refusals = new Refusals();
   /** The message of a refused function, if a program has died of it. */
   refusal: string | undefined;
   /** The message of a server that cannot start with what it was given, or of a refused `import()`. */
@@ -78,7 +79,7 @@ export class Failures {
 
   /** Nothing has caught an error. That of a dead process is ignored, unless it comes from the step in which its function returned. */
   crashed(process: Process, thrown: unknown, rejected?: Promise<unknown>): void {
-    const { kernel, hosts, machines, failRun } = this.#options;
+    const { kernel, hosts, machines } = this.#options;
     let error = thrown;
     this.#handled.set(process, { text: textOf(thrown), at: kernel.now() });
     try {
@@ -92,7 +93,7 @@ export class Failures {
     kernel.emit(process, event, () => ({ error: text, ...rejection }));
     this.#options.ledger?.failed(process, whole);
     const machine = machines.get(process.node);
-    this.refusal ??= refusalIn(text);
+    this.refusal ??= this.refusals.quotedIn(text);
     if (this.refusal === undefined && machine !== undefined && hosts.failed(process, machine)) {
       if (this.#reportUncaught(process, text, whole, described)) this.#restarts(process, whole);
       return;
@@ -100,7 +101,12 @@ export class Failures {
     if (process.failsRun && error instanceof UsageError) this.#badInput = error.message;
     // A Node program has no `sim`, so its errors are those of the system.
     else if (error instanceof UsageError && process.idle === undefined) this.#misuse ??= error.message;
-    failRun(`${process.node} crashed: ${whole}`, described);
+    this.#failForUncaught(process.node, whole, described);
+  }
+
+  #failForUncaught(host: NodeId, error: string, described?: Thrown): void {
+    const [line = ''] = error.split('\n');
+    this.#options.failRun(`${host} crashed: ${error}`, { ...described, uncaught: { host, line } });
   }
 
   #crashOf({ node }: Process, error: unknown, known: Thrown | false = false): Crash & { readonly described: Thrown } {
@@ -114,7 +120,7 @@ export class Failures {
     const { scenario } = this.#options;
     if (process.cluster === undefined || process.alive || scenario.failsOnCrash === false) return;
     const { text, whole, described } = this.#crashOf(process, error);
-    this.refusal ??= refusalIn(text);
+    this.refusal ??= this.refusals.quotedIn(text);
     this.#reportUncaught(process, text, whole, described);
   }
 
@@ -168,7 +174,7 @@ export class Failures {
   /** A program may print a refusal and do without the function. It has died of one only if it exits in the same step. */
   #diedOfRefusal(process: Process, { logs }: Machine): boolean {
     const printed = process.refusedInStep === process.steps ? logs.slice(-PRINTED_ERROR_LINES_MAX) : [];
-    this.refusal ??= refusalIn([this.#lastUncaught(process) ?? '', ...printed].join('\n'));
+    this.refusal ??= this.refusals.quotedIn([this.#lastUncaught(process) ?? '', ...printed].join('\n'));
     return this.refusal !== undefined;
   }
 
@@ -186,10 +192,10 @@ export class Failures {
 
   /** A process that is restarted has died of this error. Returns whether the run goes on. @param whole with its stack */
   #reportUncaught({ node }: Process, error: string, whole = error, described?: Thrown): boolean {
-    const { scenario, caveat, failRun } = this.#options;
+    const { scenario, caveat } = this.#options;
     if (scenario.judgesRestarts === true) return true;
     if (scenario.failsOnCrash !== false) {
-      failRun(`${node} crashed: ${whole}\n${FOR_INTENDED_CRASH}`, described);
+      this.#failForUncaught(node, `${whole}\n${FOR_INTENDED_CRASH}`, described);
       return false;
     }
     const named = this.#uncaught.caveatOf(node, error);

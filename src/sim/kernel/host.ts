@@ -29,6 +29,13 @@ export interface Scheduled {
   cancel(): void;
 }
 
+/** What reports say about a kill. None of it is hashed. */
+export interface KillFacts {
+  /** Replaces the reason. */
+  readonly shown?: string | undefined;
+  readonly interrupted?: Interrupted | undefined;
+}
+
 /** Where devices announce a step before it happens. True if a fault has begun there. It may have killed the process. */
 export interface StepGate {
   before(owner: Incarnation, kind: StepKind, verb: string, object: string): boolean;
@@ -57,7 +64,7 @@ export interface Host {
   /** Index of the trace event that the next event of this step follows from. A host without a trace has none. */
   cause?: number;
   /** Kills the process immediately. Nothing that it still does in this step has an effect, and it never runs again. */
-  kill(owner: Incarnation, reason: string, interrupted?: Interrupted): void;
+  kill(owner: Incarnation, reason: string, facts?: KillFacts): void;
 }
 
 /**

@@ -62,8 +62,7 @@ export class LateTurn {
     if (this.#kept === undefined || this.#kernel.current !== this.#kept.process) return this.hasBegun;
     if (this.#canFail()) return false;
     const [line = ''] = reason.split('\n');
-    const error = thrown?.assertion?.summary ?? line.replace(`${this.#kept.machine.node} crashed: `, '');
-    this.#warn(error);
+    this.#warn(thrown?.assertion?.summary ?? thrown?.uncaught?.line ?? line);
     return true;
   }
 

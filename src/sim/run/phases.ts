@@ -4,7 +4,7 @@
  */
 import type { Micros, NodeId, Platform, Timer } from '../../core/ports.js';
 import { roundAt, withinRound } from '../../core/rounds.js';
-import type { Case, Caveat, Limits, Operation, Verdict } from '../../core/run.js';
+import type { Case, Caveat, Limits, Operation } from '../../core/run.js';
 import type { PhaseControl, RunnableScenario, Stage } from '../../core/scenario.js';
 import type { Budget } from '../../core/seams.js';
 import { modeOf } from '../../core/scenario-mode.js';
@@ -16,6 +16,7 @@ import type { SharedWorld } from '../injection/shared-world.js';
 import { resume } from '../injection/world.js';
 import type { Ending, Kernel } from '../kernel/kernel.js';
 import type { SimCalendar } from './calendar.js';
+import type { EarlyEnd } from './run-result.js';
 
 export type Phase = 'setup' | 'chaos' | 'heal' | 'verify' | 'end';
 
@@ -48,7 +49,7 @@ export interface RunParts<Parts> {
   /** Runs a program on a new machine. `what` labels its random stream. */
   asClient(node: NodeId, what: string, program: (platform: Platform) => Promise<void>, done: () => void): void;
   /** Only the first verdict counts. */
-  decide(verdict: Verdict, reason: string): void;
+  decide(end: EarlyEnd): void;
 }
 
 export class Phases<Parts> {
@@ -250,8 +251,9 @@ export class Phases<Parts> {
     this.#pending = pending;
     // No fault acts during setup, so no profile excuses it.
     if (this.#parts.withinBudget || this.#phase === 'setup') {
-      const seconds = this.#scenario.convergenceMicros / 1_000_000;
-      this.#parts.decide('liveness', `not converged within ${seconds} s of simulated time: ${pending[0] ?? ''}`);
+      const briefReason = `not converged within ${this.#scenario.convergenceMicros / 1_000_000} s of simulated time`;
+      const waitsForClient = this.#phase === 'heal' && this.#busyClients.size > 0;
+      this.#parts.decide({ verdict: 'liveness', reason: `${briefReason}: ${pending[0] ?? ''}`, briefReason, waitsForClient });
     } else this.#parts.stage.caveat(UNFINISHED);
     this.#kernel.stop();
   }
@@ -266,7 +268,7 @@ export class Phases<Parts> {
   finish(ending: Ending): readonly string[] {
     const pending = ending.kind === 'stopped' ? this.#pending : this.#pendingNow();
     const ended = verdictOfEnding(ending, this.#phase, pending, this.#parts.run.limits);
-    if (ended !== undefined) this.#parts.decide(ended.verdict, ended.reason);
+    if (ended !== undefined) this.#parts.decide(ended);
     return pending;
   }
 }
@@ -286,12 +288,7 @@ export function phaseControl(kernel: Kernel, begin: Readonly<Record<'chaos' | 'h
 }
 
 /** Undefined if the run was stopped, and so has its verdict from elsewhere. */
-function verdictOfEnding(
-  ending: Ending,
-  phase: Phase,
-  pending: readonly string[],
-  limits: Limits,
-): { verdict: Verdict; reason: string } | undefined {
+function verdictOfEnding(ending: Ending, phase: Phase, pending: readonly string[], limits: Limits): EarlyEnd | undefined {
   if (ending.kind === 'idle')
     return { verdict: 'hang', reason: `no event is pending, but ${pending[0] ?? `the ${phase} phase waits for a promise`}` };
   if (ending.kind === 'hung') return { verdict: 'hang', reason: ending.reason };

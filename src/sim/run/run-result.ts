@@ -1,20 +1,23 @@
 /** Assembles the result of a run. */
 import { type Asked, type Case, type Caveat, type FaultReport, type Run, type Verdict } from '../../core/run.js';
+import type { Thrown } from '../hosts/failures.js';
 import type { InvariantChecker } from '../trace/invariant-checker.js';
 import type { Kernel } from '../kernel/kernel.js';
 import type { RunConformance } from '../simulate-options.js';
 
+/** Why a run has ended early. */
+export interface EarlyEnd extends Pick<Run, 'briefReason'> {
+  readonly verdict: Verdict;
+  readonly reason: string;
+  readonly thrown?: Thrown | undefined;
+  /** The first thing that has not converged is a client. */
+  readonly waitsForClient?: boolean;
+}
+
 export interface ResultInput {
   readonly run: Case;
   readonly withinBudget: boolean;
-  /** Why the run ended early, if it did. */
-  readonly ended:
-    | {
-        readonly verdict: Verdict;
-        readonly reason: string;
-        readonly thrown?: Pick<Run, 'thrown' | 'assertion' | 'isUnhandledRejection'> | undefined;
-      }
-    | undefined;
+  readonly ended: EarlyEnd | undefined;
   readonly otherHosts: readonly string[];
   readonly pending: readonly string[];
   readonly tcp: { waiting(): readonly string[]; halfOpen(): readonly { readonly node: string; readonly to: string }[] };
@@ -42,7 +45,7 @@ export interface ResultInput {
  */
 export function resultOf(input: ResultInput): Run {
   const undecided = input.invariants.undecided();
-  const ended = input.ended ?? (undecided === undefined ? undefined : { verdict: 'unknown' as const, reason: undecided });
+  const ended: EarlyEnd | undefined = input.ended ?? (undecided === undefined ? undefined : { verdict: 'unknown', reason: undecided });
   const { run, invariants, conformance, kernel } = input;
   const diverged = conformance?.violations() ?? [];
   const wouldPass = diverged.length === 0 && invariants.violations.length === 0 && (ended?.verdict ?? 'pass') === 'pass';
@@ -51,7 +54,7 @@ export function resultOf(input: ResultInput): Run {
   const verdict = invariants.violations.length > 0 ? 'violation' : divergences.length > 0 ? 'spec-divergence' : (ended?.verdict ?? 'pass');
   const [stuck] = verdict === 'liveness' ? input.tcp.halfOpen() : [];
   const hang = stuck && `${stuck.node} did not exit, and its connection to ${stuck.to} is half-open`;
-  const cause = hang === undefined ? ended?.reason : ended?.reason?.replace(/client \S+ has not completed its operations/, hang);
+  const cause = hang !== undefined && ended?.waitsForClient === true ? `${ended.briefReason}: ${hang}` : ended?.reason;
   const reason = violations.length > 0 ? undefined : cause;
   const isLate = (verdict !== 'pass' && input.pending.length > 0) || violations.some(({ isTimeout }) => isTimeout);
   const waiting = isLate
@@ -70,6 +73,7 @@ export function resultOf(input: ResultInput): Run {
     verdict,
     withinBudget: input.withinBudget,
     ...(reason === undefined ? {} : { reason }),
+    ...(reason !== undefined && ended?.briefReason !== undefined && { briefReason: ended.briefReason }),
     ...(verdict === 'crash' && input.ended?.thrown),
     ...(verdict !== 'pass' && input.otherHosts.length > 0 && { otherHosts: input.otherHosts }),
     violations,

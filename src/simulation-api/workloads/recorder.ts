@@ -5,11 +5,12 @@ import { UsageError } from '../../core/usage-error.js';
 import { messageWithCause } from '../../core/values.js';
 import { isAssertion } from '../error-rule.js';
 import { isNamesake, type RecordedHistory } from '../history.js';
+import { keyedOperationText } from '../keyed-operations.js';
 import { type HostContext, isOperationFailed, type JsonValue, micros } from '../sim.js';
 import { shownBody } from '../simulation-events.js';
 import type { CalmErrors } from './calm-errors.js';
 import type { Caller } from './guarantee.js';
-import type { WorkloadEvent, WorkloadOutcome } from './workload-events.js';
+import { describedCall, keyedResult, type WorkloadCall, type WorkloadOutcome, type WorkloadResult } from './workload-events.js';
 import type { WorkloadClient } from './workload-types.js';
 
 const ERROR_LENGTH_MAX = 200;
@@ -21,6 +22,8 @@ export interface RecorderOptions {
   readonly nodes: readonly string[];
   readonly timeoutMs: number;
   readonly functions: Readonly<Record<string, string | null>>;
+  /** Whether each input is a pair of a key and a value. */
+  readonly hasKeys: boolean;
   readonly calmErrors: CalmErrors;
   /** Operations that correct systems reject. */
   readonly mayFail: readonly string[];
@@ -69,26 +72,19 @@ export class Recorder {
   ): Promise<T | undefined> {
     const id = ++this.#calls;
     const text = input === null ? name : `${name} ${shownBody(input)}`;
-    const end = (outcome: WorkloadOutcome, result: string, error?: string): void =>
-      host.tracer.emit(
-        {
-          type: 'workload.result',
-          id,
-          text,
-          to: node,
-          value: typeof input === 'number' ? input : 0,
-          outcome,
-          result,
-        } satisfies WorkloadEvent,
-        error,
-      );
+    const keyedText = (output?: JsonValue): string | undefined =>
+      this.#options.hasKeys ? keyedOperationText(name, input, output) : undefined;
+    const written = typeof input === 'number' ? input : 0;
+    const end = (outcome: WorkloadOutcome, result: string, shown: string | undefined, error?: string): void => {
+      const event: WorkloadResult = { type: 'workload.result', id, text, to: node, value: written, outcome, result };
+      if (shown !== undefined) describeEvent(event, keyedResult(shown));
+      host.tracer.emit(event, error);
+    };
     const f = this.#options.functions[name] ?? null;
-    const call: WorkloadEvent = { type: 'workload.call', id, name, text, to: node };
+    const call: WorkloadCall = { type: 'workload.call', id, name, text, to: node };
     const position = f === null ? undefined : this.history?.nextPosition;
-    if (position !== undefined) {
-      this.#nodes.set(position, node);
-      describeEvent(call, { operation: () => String(position) });
-    }
+    if (position !== undefined) this.#nodes.set(position, node);
+    describeEvent(call, { ...describedCall(keyedText()), operation: () => position?.toString() });
     host.tracer.emit(call);
     const { calmErrors, mayFail, fail } = this.#options;
     const unexplainedIn = calmErrors.begin(name, node, mayFail.includes(name));
@@ -97,7 +93,7 @@ export class Recorder {
       const value = await (f === null || this.history === undefined ? timed() : this.history.operation(host.name, f, input, timed));
       this.successes.set(name, (this.successes.get(name) ?? 0) + 1);
       calmErrors.succeeded(name, node);
-      end('ok', value === null ? '' : shownBody(value));
+      end('ok', value === null ? '' : shownBody(value), keyedText(value));
       return value;
     } catch (error) {
       if (isMistake(error)) throw error;
@@ -105,7 +101,7 @@ export class Recorder {
       const short = message.slice(0, ERROR_LENGTH_MAX);
       this.lastProblem = `${text} at ${node}: ${short}`;
       this.hasMetNamesake ||= isNamesake(error);
-      end(isOperationFailed(error) ? 'failed' : 'unknown', short, message);
+      end(isOperationFailed(error) ? 'failed' : 'unknown', short, keyedText(), message);
       const unexplained = unexplainedIn(error);
       if (unexplained !== undefined) fail(name, node, error, unexplained.error);
       return undefined;

@@ -1,8 +1,7 @@
 /** Lua scripts. One script runs at a time, and nothing else meanwhile. */
 import { createHash } from 'node:crypto';
-import { refusalIn } from '../../../core/refusal.js';
 import { type Call, command, type Commands, container } from '../command.js';
-import { gapInScript, noteGap } from '../gaps.js';
+import { gapInScript, noteGap, RefusedCommand } from '../gaps.js';
 import { int64Of, LIBRARIES, randomIn, seededRandom } from '../lua/libraries.js';
 import { Lua } from '../lua/lua.js';
 import { formatNumber, LuaError, luaList, type LuaValue, numberOf, textOf } from '../lua/values.js';
@@ -136,8 +135,8 @@ class Scripts {
     } catch (error) {
       if (!(error instanceof ReplyError)) throw error;
       const isUnknown = error.message.startsWith('ERR unknown');
-      const refusal = refusalIn(error.message);
-      throw new ReplyError(isUnknown ? `${UNKNOWN_COMMAND}${refusal === undefined ? '' : ` - ${refusal}`}` : WRONG_ARITY);
+      const refusal = error instanceof RefusedCommand ? error.refusal : '';
+      throw new ReplyError(isUnknown ? UNKNOWN_COMMAND + refusal : WRONG_ARITY);
     }
   }
 
