@@ -2,18 +2,13 @@
 import { cpSync, rmSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { Worker } from 'node:worker_threads';
 import { YOUNG_MB } from '../../runner/runs/engine-flags.js';
+import { Progress } from '../../runner/runs/progress.js';
 import { HANG_TIMEOUT_MS } from '../../runner/runs/stall.js';
-import { HEAP_MB_MAX, startWatchdog } from '../../runner/runs/watchdog.js';
+import { HEAP_MB_MAX } from '../../runner/runs/watchdog.js';
+import { WatchedThread } from '../../runner/runs/watched-thread.js';
 import type { Case } from '../../src/core/run.js';
 import type { StoryScore } from './deciding-step.js';
-
-export interface WorkerSetup {
-  readonly counters: number;
-  /** One number in shared memory, which grows while a run makes progress. */
-  readonly progress: Int32Array;
-}
 
 export interface SeedOrder {
   readonly seed: number;
@@ -58,45 +53,32 @@ type Bundle = (root: string, out: string, replaced: ReadonlyMap<string, string>)
 
 const WORKER = fileURLToPath(new URL('./seed-worker.js', import.meta.url));
 
-class SeedThread {
-  readonly #worker: Worker;
-  readonly #progress = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
-  hasEnded = false;
-
-  constructor(path: string, counters: number) {
-    const workerData: WorkerSetup = { counters, progress: this.#progress };
-    const resourceLimits = { maxOldGenerationSizeMb: HEAP_MB_MAX, maxYoungGenerationSizeMb: YOUNG_MB };
-    this.#worker = new Worker(path, { workerData, resourceLimits });
-  }
-
-  async run(order: SeedOrder): Promise<SeedResult> {
-    const result = await new Promise<SeedResult>((resolve) => {
-      const settle = (settled: SeedResult): void => {
-        watchdog.end();
-        clearTimeout(limit);
-        resolve(settled);
-      };
-      const fail = (verdict: string, reason: string): void => {
-        this.hasEnded = true;
-        settle({ seed: order.seed, scenario: '', failed: [verdict], reason, traceHash: '', events: 0, cpuMs: 0, hits: new Uint8Array() });
-      };
-      const watchdog = startWatchdog(HANG_TIMEOUT_MS, {
-        read: () => [Atomics.load(this.#progress, 0)],
-        isLoading: () => Atomics.load(this.#progress, 0) === 0,
-        stuck: (bound) => fail('hang', `no event in ${bound}`),
-      });
-      const limit = order.msMax === undefined ? undefined : setTimeout(() => fail('hang', `no end in ${order.msMax} ms`), order.msMax);
-      this.#worker.removeAllListeners('message').removeAllListeners('error');
-      this.#worker.on('message', settle).on('error', (error) => fail('crash', String(error)));
-      this.#worker.postMessage(order);
+async function runIn(thread: WatchedThread, module: URL, order: SeedOrder): Promise<SeedResult> {
+  const failure = (verdict: string, reason: string): SeedResult => ({
+    seed: order.seed,
+    scenario: '',
+    failed: [verdict],
+    reason,
+    traceHash: '',
+    events: 0,
+    cpuMs: 0,
+    hits: new Uint8Array(),
+  });
+  const progress = new Progress();
+  const signal = order.msMax === undefined ? undefined : AbortSignal.timeout(Math.ceil(order.msMax));
+  try {
+    const result = await thread.run<SeedResult>(module, order, {
+      progress,
+      hangTimeoutMs: HANG_TIMEOUT_MS,
+      isLoading: () => progress.read().events === 0,
+      signal,
     });
-    if (this.hasEnded) await this.end();
-    return result;
-  }
-
-  async end(): Promise<void> {
-    this.hasEnded = true;
-    await this.#worker.terminate();
+    if (result.kind === 'answered') return result.answer;
+    if (result.kind === 'stuck') return failure('hang', `no event in ${result.bound}`);
+    return failure('crash', result.kind === 'threw' ? String(result.error) : `exit code ${result.code}`);
+  } catch (error) {
+    if (signal?.aborted !== true) throw error;
+    return failure('hang', `no end in ${order.msMax} ms`);
   }
 }
 
@@ -109,18 +91,18 @@ export async function withBuild<T>(
 ): Promise<T> {
   const dist = join(root, 'dist');
   const out = join(root, `dist.${process.pid}`);
-  let thread: SeedThread | undefined;
+  const module = new URL(`${pathToFileURL(join(out, relative(dist, WORKER))).href}?counters=${counters}`);
+  const thread = new WatchedThread({ maxOldGenerationSizeMb: HEAP_MB_MAX, maxYoungGenerationSizeMb: YOUNG_MB });
   try {
     cpSync(dist, out, { recursive: true, filter: (path) => basename(path) !== 'chunks' });
     const { bundleVariant } = (await import(pathToFileURL(join(root, 'tools/bundle-package.js')).href)) as { bundleVariant: Bundle };
     await bundleVariant(root, out, replaced);
     return await use(async (order) => {
-      if (order.isFresh === true) await thread?.end();
-      if (thread === undefined || thread.hasEnded) thread = new SeedThread(join(out, relative(dist, WORKER)), counters);
-      return thread.run(order);
+      if (order.isFresh === true) await thread.end();
+      return runIn(thread, module, order);
     });
   } finally {
-    await thread?.end();
+    await thread.end();
     rmSync(out, { recursive: true, force: true });
   }
 }

@@ -1,10 +1,10 @@
-/** The thread that runs seeds of the default storm in an instrumented build. */
-import { parentPort, workerData } from 'node:worker_threads';
+/** Runs seeds of the default storm in an instrumented build, for a `WatchedThread`. The query of its URL has the number of probes. */
 import { explainByReruns } from '../../runner/campaigns/explain/explain-by-reruns.js';
 import { SCENARIO_WORK } from '../../runner/campaigns/explain/explain-run.js';
 import { mayShrink, smallerCase } from '../../runner/campaigns/explain/smaller-case.js';
 import { verdictOf, verdictWithin } from '../../runner/runs/case-verdict.js';
 import { Horizon } from '../../runner/runs/horizon.js';
+import type { Progress } from '../../runner/runs/progress.js';
 import { Budgeted, type Rerunner } from '../../runner/runs/reruns.js';
 import { LimitWatch } from '../../runner/runs/run-limit.js';
 import { startMeasuring } from '../../runner/runs/work.js';
@@ -17,11 +17,12 @@ import type { Case } from '../../src/core/run.js';
 import { keepStandIns } from '../../src/sim/guard/guard.js';
 import { decidingEvents, type Recorded, scoreOf, type StoryScore } from './deciding-step.js';
 import { probeFunctions } from './probes.js';
-import type { SeedOrder, SeedResult, WorkerSetup } from './seed-runner.js';
+import type { SeedOrder, SeedResult } from './seed-runner.js';
 
-const { counters, progress } = workerData as WorkerSetup;
 const HITS_MAX = 255;
-const hits = new Uint32Array(counters);
+const hits = new Uint32Array(Number(new URL(import.meta.url).searchParams.get('counters')));
+/** That of the current order. */
+let progress: Progress | undefined;
 let switchedOn = new Set<number>();
 let executions = 0;
 let executionsMax = Number.POSITIVE_INFINITY;
@@ -34,7 +35,7 @@ keepStandIns();
 
 async function simulated(drawn: Case, most: number, watching: Watching): Promise<SimulatedCase> {
   const onProgress: Watching['onProgress'] = (...given) => {
-    Atomics.add(progress, 0, 1);
+    progress?.write(...given);
     return watching.onProgress?.(...given);
   };
   executions = 0;
@@ -90,15 +91,9 @@ async function smallerOf(drawn: Case): Promise<Case | undefined> {
   return shrunk?.case;
 }
 
-async function runSeed({
-  seed,
-  mutants,
-  eventsMax,
-  executionsMax: most = Number.POSITIVE_INFINITY,
-  tells,
-  shrinks,
-  case: given,
-}: SeedOrder): Promise<SeedResult> {
+export default async function runSeed(order: SeedOrder, watched: Progress): Promise<SeedResult> {
+  const { seed, mutants, eventsMax, executionsMax: most = Number.POSITIVE_INFINITY, tells, shrinks, case: given } = order;
+  progress = watched;
   const begunMs = cpuMs();
   hits.fill(0);
   switchedOn = new Set(mutants);
@@ -126,6 +121,3 @@ async function runSeed({
     hits: new Uint8Array(hits.map((count) => Math.min(count, HITS_MAX))),
   };
 }
-
-// A rejection ends the thread, which fails the run, as it does in a storm.
-parentPort?.on('message', (order: SeedOrder) => void runSeed(order).then((result) => parentPort?.postMessage(result)));
