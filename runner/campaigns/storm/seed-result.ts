@@ -170,7 +170,7 @@ export const FAILURE_SCHEMA = z.object(SEED_RESULT_SCHEMA.shape).pick({
 export type Failure = Pick<SeedResult, keyof typeof FAILURE_SCHEMA.shape | 'case'>;
 
 function failureOf(
-  run: Pick<Run, 'verdict' | 'violations' | 'reason' | 'thrown' | 'assertion' | 'case' | 'otherHosts'>,
+  run: Pick<Run, 'verdict' | 'violations' | 'reason' | 'thrown' | 'uncaught' | 'assertion' | 'case' | 'otherHosts'>,
   isOfKelpie = false,
 ): Pick<SeedResult, 'message' | 'kind' | 'wordedKind' | 'narrowerKind' | 'place' | 'identity'> {
   const { place } = failedCheckOf(run);
