@@ -10,6 +10,8 @@ export type DescribedMembers = Map<string, string>;
 interface Page {
   readonly file: string;
   readonly described: DescribedMembers;
+  /** Those that it has shown, each without the name of its export. One that differs only in that name is left out. */
+  readonly examples: Set<string>;
   readonly root: string;
   readonly all: ReadonlyMap<string, Export>;
   /** The names that have a heading. */
@@ -80,9 +82,18 @@ function typeEntry(type: Export, page: Page): readonly string[] {
 }
 
 /** The example comes first, since it says more than the signature. That of a constant would only repeat its type. */
-function valueEntry({ name, text, example = '', declaration }: Export): readonly string[] {
+function valueEntry({ name, text, example = '', declaration }: Export, { examples }: Page): readonly string[] {
   const isCallable = /^(?:function|class) |^const \w+: [<(]/.test(declaration);
-  return [`### \`${name}\``, '', ...paragraph(text), ...block(example), ...(isCallable ? ['Declaration:', '', ...block(declaration)] : [])];
+  const pattern = example.replaceAll(name, '');
+  const isNew = !examples.has(pattern);
+  examples.add(pattern);
+  return [
+    `### \`${name}\``,
+    '',
+    ...paragraph(text),
+    ...(isNew ? block(example) : []),
+    ...(isCallable ? ['Declaration:', '', ...block(declaration)] : []),
+  ];
 }
 
 function sectionOf({ title, opening, topics }: Section, page: Page): readonly string[] {
@@ -92,7 +103,7 @@ function sectionOf({ title, opening, topics }: Section, page: Page): readonly st
     return found;
   };
   const entries = topics.flatMap(([name, ...types]) => [
-    ...valueEntry(named(name)),
+    ...valueEntry(named(name), page),
     ...types.flatMap((type) => typeEntry(named(type), page)),
   ]);
   return [`## ${title}`, '', ...paragraph(opening), ...entries];
@@ -125,6 +136,7 @@ export function apiPage(root: string, specifier: string, declarations: string, d
   const page = {
     file: apiFileOf(specifier),
     described,
+    examples: new Set<string>(),
     root,
     all,
     shown: namesIn(sections),

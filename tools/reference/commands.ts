@@ -13,6 +13,9 @@ const EXAMPLES = /^Examples:\n(?:.+\n)*\n?/m;
 /** Each has a section of its own. */
 const SUBCOMMANDS = /^Commands:\n[\s\S]*?\n\n/m;
 
+/** `cli.md` has them. */
+const EXIT_CODES = /^Exit codes: [\s\S]*?\n\n/m;
+
 const helpOf = (root: string, words: readonly string[]): string =>
   execFileSync(process.execPath, [join(root, 'dist', 'runner', 'cli.js'), ...words, '--help-all'], { encoding: 'utf8' });
 
@@ -55,9 +58,9 @@ export function commandsPage(root: string): string {
   return [
     '# Commands and flags',
     '',
-    `${GENERATED} [Commands](cli.md) explains how they behave. All have the flags under "Help".`,
+    `${GENERATED} [Commands](cli.md) explains how they behave, and their exit codes. All have the flags under "Help".`,
     '',
-    ...sectionOf('kelpie-dst', helpOf(root, [])),
+    ...sectionOf('kelpie-dst', helpOf(root, []).replace(EXIT_CODES, '')),
     'Many commands share these flags, and list them below without a description:',
     '',
     ...shared,

@@ -23,31 +23,31 @@ function uncheckedSettings(): readonly string[] {
   return [...bounds].map(([reason, some]) => `- ${some.join(', ')}. ${reason}`);
 }
 
-const ownIdsOf = ({ rows }: Pick<Invariant, 'rows'>): readonly string[] =>
-  table(
-    ['Id', 'Statement'],
-    Object.entries(rows?.statements ?? {}).map(([id, statement]) => [code(id), statement]),
-  );
+const idsOf = (invariants: readonly { readonly id: string }[]): string => invariants.map(({ id }) => code(id)).join(', ');
+
+const ownIdsOf = ({ rows }: Pick<Invariant, 'rows'>): string =>
+  Object.keys(rows?.statements ?? {})
+    .map(code)
+    .join(', ');
 
 const rowsOfTables = (): readonly string[] => [
   '### Settings',
   '',
-  '`settings-are-kept` checks [the settings](../../invariants/bounds/settings/) as upper and lower bounds. Some of its rules report these ids instead:',
+  `\`settings-are-kept\` checks [the settings](../../invariants/bounds/settings/) as upper and lower bounds. Some of its rules report these ids instead: ${ownIdsOf(settingsAreKept)}.`,
   '',
-  ...ownIdsOf(settingsAreKept),
   'These bounds are not checked:',
   '',
   ...uncheckedSettings(),
   '',
   '### Alarms and reactions',
   '',
-  `\`alarms-match-troubles\` has [${ALARM_ROWS.length} rules](../../invariants/bounds/alarms/) that compare what nodes conclude with what the simulator has done. Some report these ids instead:`,
+  `\`alarms-match-troubles\` has [${ALARM_ROWS.length} rules](../../invariants/bounds/alarms/) that compare what nodes conclude with what the simulator has done. Some report these ids instead: ${ownIdsOf(alarmsMatchTroubles)}.`,
   '',
-  ...ownIdsOf(alarmsMatchTroubles),
 ];
 
 export function cataloguePage(): string {
   const { scenarios, invariants } = catalogue;
+  const withoutSpec = invariants.filter(({ spec }) => spec === undefined);
   return [
     '# Scenarios, invariants and specs of Kelpie',
     '',
@@ -55,14 +55,22 @@ export function cataloguePage(): string {
     '',
     '## Scenarios',
     '',
-    `\`kelpie-dst list scenarios\` describes each of them: ${scenarios.map(({ id }) => code(id)).join(', ')}.`,
+    `\`kelpie-dst list scenarios\` describes each of them: ${idsOf(scenarios)}.`,
     '',
     '## Invariants',
     '',
+    '`kelpie-dst list invariants` prints the statement of each invariant, and so does the report of its violation. These invariants correspond to an operator of a spec:',
+    '',
     ...table(
-      ['Invariant', 'Statement', 'Operator of a spec'],
-      invariants.map(({ id, statement, kind, spec = '' }) => [kind === 'always' ? code(id) : `${code(id)} (${kind})`, statement, spec]),
+      ['Invariant', 'Statement', 'Operator'],
+      invariants.flatMap(({ id, statement, kind, spec }) =>
+        spec === undefined ? [] : [[kind === 'always' ? code(id) : `${code(id)} (${kind})`, statement, spec]],
+      ),
     ),
+    `The others have no spec. These are checked at every event: ${idsOf(withoutSpec.filter(({ kind }) => kind === 'always'))}.`,
+    '',
+    `These are checked at the end of a run: ${idsOf(withoutSpec.filter(({ kind }) => kind === 'eventually'))}.`,
+    '',
     ...rowsOfTables(),
     '## Specs',
     '',

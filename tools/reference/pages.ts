@@ -14,6 +14,7 @@ import { cataloguePage, settingsPage } from './kelpie.js';
 import { GENERATED } from './markdown.js';
 
 const SIMULATION = { id: 'any', offers: [], isOpenEnded: true } as const;
+const AIMS = 'one of nodes, lease-holder, primary';
 const ROOMY: Budget = {
   nodes: ['a', 'b', 'c', 'd', 'e'],
   clients: ['client'],
@@ -25,19 +26,16 @@ const ROOMY: Budget = {
   steps: { all: 100, replicas: 1, rare: { send: 1, receive: 1, disk: 1, timer: 1, statement: 1 } },
 };
 
-/** A fault says what a parameter must be when it is given a wrong one. */
+/** A fault says what a parameter must be when it is given a wrong one. So the page needs no ranges, and shows only the values that are names. */
 function parametersOf(fault: Fault): string {
   const sample = fault.draw(randomOf(0), ROOMY);
-  const wanted = (name: string): string => /must be (.*), not/.exec(fault.check({ ...sample, [name]: '?' }) ?? '')?.[1] ?? 'any';
+  const described = (name: string): string => {
+    const [, wanted] = /must be ((?:one of|some of|a list of \{).*), not/.exec(fault.check({ ...sample, [name]: '?' }) ?? '') ?? [];
+    return wanted === undefined || (name === 'aim' && wanted === AIMS) ? `\`${name}\`` : `\`${name}\`: ${wanted}`;
+  };
   return Object.keys(sample)
     .filter((name) => name !== 'startMicros' && name !== 'durationMicros')
-    .map((name) =>
-      name === 'rate' || wanted(name) === 'a list of at least 1 different node names'
-        ? `\`${name}\``
-        : `\`${name}\`: ${wanted(name)
-            .replace('an integer from ', '')
-            .replace(/^a rate .*/, 'a rate')}`,
-    )
+    .map(described)
     .join('<br>');
 }
 
@@ -50,14 +48,13 @@ function measuredEffects(): readonly string[] {
   const all = Object.entries(checked);
   const fired = all.filter(([, figures]) => figures.fired > 0);
   const effective = fired.filter(([, { hadEffect }]) => hadEffect > 0);
-  const others = all.filter(([, figures]) => figures.fired === 0).map(([id]) => `\`${id}\``);
   return [
     '## Measured effects',
     '',
     `\`npm run generate -- faults\` runs the first ${CHECKED_SEEDS} seeds of Kelpie's scenarios. For each fault, it repeats up to five runs with that fault disabled, or up to 60 until one differs.`,
     `Of ${all.length} faults, ${fired.length} fired, and ${effective.length} changed a run. \`kelpie-dst list faults --json\` has the figures of each.`,
     '',
-    `The command fails if a fault that these seeds can generate never fires or changes nothing. It has no figures for ${others.join(', ')}.`,
+    'The command fails if a fault that these seeds can generate never fires or changes nothing. It has no figures for the faults that they cannot generate.',
     '',
   ];
 }
@@ -72,8 +69,9 @@ function faultsPage(): string {
     '',
     GENERATED,
     '',
-    'Name faults in the option `faults` or with `--fault`. The seed generates their parameters, and a saved case has them in `params`, where you can edit them.',
-    'Every fault also has `startMicros` and `durationMicros`. Numbers are integers. A `rate` looks like `{ "numerator": 1, "denominator": 10 }`, and other parameters without a description are lists of hosts. `kelpie-dst list faults` also shows those of Kelpie.',
+    'Name faults in the option `faults` or with `--fault`. The seed generates their parameters, and a saved case has them in `params`, where you can edit them. If a value is wrong, `replay` says what it must be.',
+    `Every fault also has \`startMicros\` and \`durationMicros\`. A \`rate\` looks like \`{ "numerator": 1, "denominator": 10 }\`, and \`aim\` is ${AIMS}.`,
+    '`kelpie-dst list faults` also shows the faults that only Kelpie gets.',
     '',
     'Faults of `database` that name a numeric error or FoundationDB act only on the simulated FoundationDB.',
     '',
