@@ -22,6 +22,9 @@ interface Page {
 
 const LIST = new Intl.ListFormat('en-GB');
 
+/** A comment of a type that only repeats what its place on the page says. */
+const OBVIOUS = /^(?:(?:The o|O)ptions of `[\w.()]+`|What the (?:handle|host) of [^.]+ besides [^.]+)\.$/;
+
 const block = (code: string): readonly string[] => ['```ts', code, '```', ''];
 const paragraph = (text = ''): readonly string[] => (text === '' ? [] : [text, '']);
 
@@ -64,7 +67,7 @@ function withoutRepeats(type: Export, all: readonly Member[], { file, described 
 }
 
 function typeEntry(type: Export, page: Page): readonly string[] {
-  const heading = [`#### \`${type.name}\``, '', ...paragraph(type.text)];
+  const heading = [`#### \`${type.name}\``, '', ...paragraph(type.text.replace(OBVIOUS, ''))];
   if (type.members === undefined) return [...heading, ...block(type.declaration)];
   const { members: all, links } = flattened(type, page);
   const { members, repeats } = withoutRepeats(type, all, page);

@@ -45,6 +45,11 @@ const rowsOfTables = (): readonly string[] => [
   '',
 ];
 
+const mirrorsOf = (module: string, invariants: readonly Pick<Invariant, 'id' | 'spec'>[]): string =>
+  invariants
+    .flatMap(({ id, spec = '' }) => (spec.startsWith(`${module}!`) ? [`${code(id)} (${spec.slice(module.length + 1)})`] : []))
+    .join(', ');
+
 export function cataloguePage(): string {
   const { scenarios, invariants } = catalogue;
   const withoutSpec = invariants.filter(({ spec }) => spec === undefined);
@@ -59,15 +64,9 @@ export function cataloguePage(): string {
     '',
     '## Invariants',
     '',
-    '`kelpie-dst list invariants` prints the statement of each invariant, and so does the report of its violation. These invariants correspond to an operator of a spec:',
+    '`kelpie-dst list invariants` prints the statement of each invariant, and so does the report of its violation.',
     '',
-    ...table(
-      ['Invariant', 'Statement', 'Operator'],
-      invariants.flatMap(({ id, statement, kind, spec }) =>
-        spec === undefined ? [] : [[kind === 'always' ? code(id) : `${code(id)} (${kind})`, statement, spec]],
-      ),
-    ),
-    `The others have no spec. These are checked at every event: ${idsOf(withoutSpec.filter(({ kind }) => kind === 'always'))}.`,
+    `[Many mirror an operator of a spec](#specs). Of the others, these are checked at every event: ${idsOf(withoutSpec.filter(({ kind }) => kind === 'always'))}.`,
     '',
     `These are checked at the end of a run: ${idsOf(withoutSpec.filter(({ kind }) => kind === 'eventually'))}.`,
     '',
@@ -75,8 +74,8 @@ export function cataloguePage(): string {
     '## Specs',
     '',
     ...table(
-      ['Spec', 'Subject'],
-      readSpecs().map(({ module, summary }) => [code(module), summary]),
+      ['Spec', 'Subject', 'Invariants, each with its operator'],
+      readSpecs().map(({ module, summary }) => [code(module), summary, mirrorsOf(module, invariants)]),
     ),
   ].join('\n');
 }
