@@ -10,6 +10,8 @@ export type DescribedMembers = Map<string, string>;
 interface Page {
   readonly file: string;
   readonly described: DescribedMembers;
+  /** Those that it has shown, each without the name of its export. One that differs only in that name is left out. */
+  readonly examples: Set<string>;
   readonly root: string;
   readonly all: ReadonlyMap<string, Export>;
   /** The names that have a heading. */
@@ -19,6 +21,9 @@ interface Page {
 }
 
 const LIST = new Intl.ListFormat('en-GB');
+
+/** A comment of a type that only repeats what its place on the page says. */
+const OBVIOUS = /^(?:(?:The o|O)ptions of `[\w.()]+`|What the (?:handle|host) of [^.]+ besides [^.]+)\.$/;
 
 const block = (code: string): readonly string[] => ['```ts', code, '```', ''];
 const paragraph = (text = ''): readonly string[] => (text === '' ? [] : [text, '']);
@@ -62,7 +67,7 @@ function withoutRepeats(type: Export, all: readonly Member[], { file, described 
 }
 
 function typeEntry(type: Export, page: Page): readonly string[] {
-  const heading = [`#### \`${type.name}\``, '', ...paragraph(type.text)];
+  const heading = [`#### \`${type.name}\``, '', ...paragraph(type.text.replace(OBVIOUS, ''))];
   if (type.members === undefined) return [...heading, ...block(type.declaration)];
   const { members: all, links } = flattened(type, page);
   const { members, repeats } = withoutRepeats(type, all, page);
@@ -80,9 +85,18 @@ function typeEntry(type: Export, page: Page): readonly string[] {
 }
 
 /** The example comes first, since it says more than the signature. That of a constant would only repeat its type. */
-function valueEntry({ name, text, example = '', declaration }: Export): readonly string[] {
+function valueEntry({ name, text, example = '', declaration }: Export, { examples }: Page): readonly string[] {
   const isCallable = /^(?:function|class) |^const \w+: [<(]/.test(declaration);
-  return [`### \`${name}\``, '', ...paragraph(text), ...block(example), ...(isCallable ? ['Declaration:', '', ...block(declaration)] : [])];
+  const pattern = example.replaceAll(name, '');
+  const isNew = !examples.has(pattern);
+  examples.add(pattern);
+  return [
+    `### \`${name}\``,
+    '',
+    ...paragraph(text),
+    ...(isNew ? block(example) : []),
+    ...(isCallable ? ['Declaration:', '', ...block(declaration)] : []),
+  ];
 }
 
 function sectionOf({ title, opening, topics }: Section, page: Page): readonly string[] {
@@ -92,7 +106,7 @@ function sectionOf({ title, opening, topics }: Section, page: Page): readonly st
     return found;
   };
   const entries = topics.flatMap(([name, ...types]) => [
-    ...valueEntry(named(name)),
+    ...valueEntry(named(name), page),
     ...types.flatMap((type) => typeEntry(named(type), page)),
   ]);
   return [`## ${title}`, '', ...paragraph(opening), ...entries];
@@ -125,6 +139,7 @@ export function apiPage(root: string, specifier: string, declarations: string, d
   const page = {
     file: apiFileOf(specifier),
     described,
+    examples: new Set<string>(),
     root,
     all,
     shown: namesIn(sections),
