@@ -201,8 +201,10 @@ function startOf({ before, sent, kind }: Trial): string {
 
 function howOf({ planned, objection, failure }: TrialResult): string {
   const kind = trialKindOf(planned.trial);
+  const [first = '', ...further] = failure?.reason.split('\n', 3) ?? [];
   const result =
-    failure?.reason.split('\n').slice(0, 3).join('\n') ??
+    // A stack repeats the message above its frames.
+    (failure && [first, ...further.filter((line) => !first.includes(line))].join('\n')) ??
     `${kind.isRace && objection?.problem.isOfOne !== true ? 'They' : 'It'} ${objection?.problem.says}.`;
   return `${startOf(planned.trial)}${kind.describe(planned)}. ${result}`;
 }

@@ -9,6 +9,7 @@ import { exitCodeOf, Tally } from '../campaigns/storm/tally.js';
 import { draw } from '../cases/draw.js';
 import { checkSeeds } from '../testing/check-seeds.js';
 import { prepareHere, runHere } from '../testing/run-here.js';
+import { Unmet } from './unmet.js';
 
 async function stormOf(scenario, seeds: number, catalogue = {}) {
   await prepareHere(scenario);
@@ -114,4 +115,27 @@ test.each([
     2,
   );
   expect([report.code, report.failedBeforeSeeds]).toEqual([code, code === 1 ? [expect.stringContaining('a cold start')] : undefined]);
+});
+
+test('a fault that has acted only in failing runs is not reported as idle', async () => {
+  const scenario = simulation('stays up', { faults: ['crash/kill-process'] }, async (sim) => {
+    let starts = 0;
+    const server = (host) => {
+      starts++;
+      host.handle(() => 1);
+    };
+    sim.host('server', server, { restart: 'always' });
+    await sim.sleep(10_000);
+    sim.assert(starts === 1, 'it has restarted');
+  });
+  await prepareHere(scenario);
+  const unmet = new Unmet();
+  const runs = [];
+  for (let seed = 0; seed < 12; seed++) runs.push((await runHere(draw(seed, scenario, { faults }), { scenario, faults })).run);
+  const undisturbed = runs.filter((run) => run.faults.every(({ fired }) => fired === 0));
+  const caveats = () => unmet.shortfall({ scenarios: [scenario], shared: [], isTest: false }).caveats.map(({ id }) => id);
+  for (const run of undisturbed) unmet.add(run);
+  expect(caveats()).toContain('never-happened/faults');
+  for (const run of runs.filter(({ verdict }) => verdict !== 'pass')) unmet.add(run);
+  expect(caveats()).toEqual([]);
 });

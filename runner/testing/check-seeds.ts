@@ -38,7 +38,7 @@ export interface SeedOptions {
   readonly seeds?: number;
   /**
    * What always runs first, because it found a bug once: seeds, and paths of saved cases, relative to the test. Prefer cases: another version
-   * may generate other faults for a seed, and a case that passes is also tried on 8 to 200 nearby schedules.
+   * may generate other faults for a seed, and a case that passes is also tried on 8 to 230 other schedules.
    */
   readonly keep?: readonly Seed[];
   /** Replaces the faults that the simulation draws. */
