@@ -20,7 +20,7 @@ const { devDependencies, exports } = JSON.parse(readFileSync(join(root, 'package
   readonly exports: Readonly<Record<string, unknown>>;
 };
 const TEST_GUIDE = 'docs/simulations/test-runners.md';
-const PACKAGES = ['vitest', 'typescript', '@types/node', 'pg', '@types/pg', 'ioredis', '@electric-sql/pglite'];
+const PACKAGES = ['vitest', 'typescript', '@types/node', 'pg', '@types/pg', 'ioredis', '@electric-sql/pglite', 'fauxqs'];
 /** Stored cases have a server's responses to exactly the commands that these versions send. */
 const RECORDED_DRIVERS = ['mysql2@3.27.0', 'mongodb@7.9.1'];
 const TSCONFIG = {

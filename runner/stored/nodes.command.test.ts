@@ -187,7 +187,7 @@ describe.skipIf(process.arch !== 'x64')('the reader beside the samples finds wha
     },
   );
 
-  const releases = ['959c4da4', 'eec0c061', '21a6e594', '3dc023ad', 'a4085a10', 'e388dd63', '08499adb'];
+  const releases = ['959c4da4', 'eec0c061', '21a6e594', '3dc023ad', 'a4085a10', 'e388dd63', '08499adb', '89f1f385'];
   test.concurrent.each(releases.flatMap((release) => ['after-SIGTERM', 'after-SIGKILL'].map((name) => [release, name])))(
     'in a store of %s %s',
     async (release, name) => {

@@ -145,6 +145,13 @@ const CASES = [
   ['08499adb/project/saved/recorded.json', 'reproduced', MORE],
   // `ioredis` sends its version to the server, and the case was saved with 6.0.0.
   ['08499adb/project/saved/redis-read-only.json', 'drifted'],
+  ['89f1f385/project/saved/aws.json', 'reproduced'],
+  ['89f1f385/project/saved/evaluated.json', 'reproduced', MORE],
+  ['89f1f385/project/saved/named-calls.json', 'reproduced'],
+  ['89f1f385/project/saved/preset.json', 'reproduced', OWN, MORE],
+  ['89f1f385/project/saved/smaller-run.json', 'reproduced', MORE],
+  ['89f1f385/project/saved/timers.json', 'reproduced'],
+  ['89f1f385/project/saved/timers.min.json', 'reproduced', MORE],
 ];
 
 test('the table has every case of every release', () => {
@@ -240,6 +247,17 @@ const COMMANDS = [
     ['08499adb', `storm --scenario ./cache.sim.js --seeds 6 ${ONCE}`, ALL_ACCEPTED],
     ['08499adb', `races ./blog.races.js ${RACES}`, { code: 0, ...accepted(/^lost-update/) }],
     ['08499adb', `${OWN} spec trace ~/events.jsonl`, allowed('KelpieSingleActivation')],
+  ),
+  ['89f1f385', 'replay ~/page.html', { code: 1, outcome: 'reproduced' }],
+  ['89f1f385', 'report ~/storm-finished', { code: 1, passed: 5, failed: 1 }],
+  ['89f1f385', 'report ~/shard-1 ~/shard-2', { code: 0, ...accepted(/^repeated-call\/ship/) }],
+  // It is undecided, since no run passes.
+  ['89f1f385', `storm --scenario ./greeting.sim.js --seeds 6 ${ONCE}`, { code: 3, accepted: { runs: 6, unseen: [] } }],
+  ...fullOnly(
+    ['89f1f385', `storm --scenario ./tickets.sim.js --seeds 16 ${ONCE} --reruns 0 --out ~/storm-stopped --resume`, { code: 1, notRun: 0 }],
+    ['89f1f385', `${OWN} storm --seeds 3 ${ONCE} --out ~/storm-of-kelpie --resume`, { code: 0, passed: 3 }],
+    ['89f1f385', `races ./orders.races.js ${RACES}`, { code: 0, ...accepted(/^repeated-call\/ship/) }],
+    ['89f1f385', `${OWN} spec trace ~/events.jsonl`, allowed('KelpieMigration')],
   ),
 ];
 
