@@ -1,7 +1,7 @@
 /** `npm run generate -- picture`: takes the pictures of pages that the README and the manual show. Needs Chromium. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Page } from 'playwright-core';
@@ -34,7 +34,8 @@ try {
   for (const [name, args] of Object.entries(RUNS)) {
     const file = join(directory, `${name}.html`);
     const command = [join(root, 'dist/runner/cli.js'), 'run', ...args.split(' '), '--html', file];
-    const { status, stderr } = spawnSync(process.execPath, command, { cwd: root, env: { ...process.env, BUG: '1' }, encoding: 'utf8' });
+    // A page names the variables of this machine that its programs have read.
+    const { status, stderr } = spawnSync(process.execPath, command, { cwd: root, env: { BUG: '1', HOME: homedir() }, encoding: 'utf8' });
     const isPass = name === 'seed-42';
     if (status !== (isPass ? 0 : 1))
       throw new Error(`'run ${args}' has ended with ${status}; choose another run for ${name}.png\n${stderr}`);

@@ -171,10 +171,10 @@ export type Failure = Pick<SeedResult, keyof typeof FAILURE_SCHEMA.shape | 'case
 
 function failureOf(
   run: Pick<Run, 'verdict' | 'violations' | 'reason' | 'thrown' | 'uncaught' | 'assertion' | 'case' | 'otherHosts'>,
-  isOfKelpie = false,
+  isOfBuiltIn = false,
 ): Pick<SeedResult, 'message' | 'kind' | 'wordedKind' | 'narrowerKind' | 'place' | 'identity'> {
   const { place } = failedCheckOf(run);
-  const hasFields = place !== undefined || isKnownByFields(run, isOfKelpie);
+  const hasFields = place !== undefined || isKnownByFields(run, isOfBuiltIn);
   const kindIn = (spelling?: Spelling): string => {
     const worded = formKindOf(run, spelling);
     const own = identityOf(run, spelling);

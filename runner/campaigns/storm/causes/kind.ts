@@ -19,9 +19,9 @@ const WORDS_MAX = 5;
 const HISTORY_FINDING = new RegExp(`^(?:${FINDING_KINDS.join('|')})(?=: )|is impossible(?= after | at the beginning)`);
 
 /** The messages of this package may be reworded, so they name no group. A user's own invariant may have only its message to tell two bugs apart. */
-export function isKnownByFields({ verdict, violations: [first] }: Pick<Run, 'verdict' | 'violations'>, isOfKelpie: boolean): boolean {
+export function isKnownByFields({ verdict, violations: [first] }: Pick<Run, 'verdict' | 'violations'>, isBuiltIn: boolean): boolean {
   if (first === undefined) return false;
-  return isOfKelpie || (first.finding ?? first.history) !== undefined || (verdict === 'violation' && first.spec !== undefined);
+  return isBuiltIn || (first.finding ?? first.history) !== undefined || (verdict === 'violation' && first.spec !== undefined);
 }
 
 export function formKindOf(
