@@ -4,7 +4,7 @@ import type { Run } from '../src/core/run.js';
 import type { RunReporter, SmallerReport } from './reporter.js';
 
 const violationsOf = ({ violations }: Run): readonly object[] =>
-  violations.map((violation) => ({ ...violation, seenInIds: undefined, seenAfterSentence: undefined }));
+  violations.map((violation) => ({ ...violation, seenInIds: undefined, seenInTitle: undefined, seenAfterSentence: undefined }));
 
 function smallerJson({ run, explanation, from, to, saved, reproduce }: SmallerReport): object {
   const { verdict, reason, traceHash } = run;

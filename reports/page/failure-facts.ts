@@ -196,7 +196,10 @@ function expectationOf(run: Run): Pick<PageFacts, 'expected' | 'seen'> {
     return { expected: printableLines(violation.expected), seen: printableLines(violation.assertion?.summary ?? seenText(violation)) };
   return pending.length === 0 || isCutShort(run)
     ? {}
-    : { expected: 'everything settles once the faults have ended', seen: printable(briefReason) };
+    : {
+        expected: run.case.faults.length === 0 ? 'everything settles' : 'everything settles once the faults have ended',
+        seen: printable(briefReason),
+      };
 }
 
 function headlineOf(run: Run, { headline }: Explanation): string {

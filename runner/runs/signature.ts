@@ -30,7 +30,10 @@ export function signatureOf({ verdict, violations, reason }: Failure): string {
 
 /** The title of a group of failures: like the signature, as this run reported it. */
 export function messageOf({ verdict, violations: [first], reason = '', assertion }: Failure): string {
-  const line = gistOf(masked(first?.seen ?? assertion?.summary ?? reason), (first === undefined ? assertion : first.assertion)?.details);
+  const line = gistOf(
+    masked(first?.seenInTitle ?? first?.seen ?? assertion?.summary ?? reason),
+    (first === undefined ? assertion : first.assertion)?.details,
+  );
   const where = first === undefined && verdict === 'crash' ? userLine(reason) : undefined;
   return (
     shortened(`${first?.invariant ?? (assertion === undefined ? verdict : 'assert')}${line === '' ? '' : `: ${line}`}`) +

@@ -14,6 +14,8 @@ import type { Simulated, SimulateOptions, Tracking } from '../../src/sim/simulat
 import { type Catalogue, isBuiltIn } from '../../src/core/catalogue.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import type { TraceListener } from '../../src/core/trace.js';
+import type { Bug } from '../../src/core/known-bug.js';
+import type { Scenario } from '../../src/core/scenario.js';
 import { type Planted, withBug } from '../cases/with-bug.js';
 
 /** Why a case cannot be run at all, in words. */
@@ -80,6 +82,13 @@ export interface SimulatedCase extends Simulated {
   readonly steps?: readonly SpecSteps[];
 }
 
+/** An edit that cannot be built is bad input, and no failure of the run. */
+const plantedOrRefusal = (scenario: Scenario, bug: Bug, catalogue: Catalogue): Promise<Planted | Refusal> =>
+  withBug(scenario, bug, catalogue).catch((error: unknown) => {
+    if (!(error instanceof UsageError)) throw error;
+    return `the known bug '${bug.id}' cannot be built: ${error.message}`;
+  });
+
 /**
  * Simulates a case with the parts that it names, and checks it against every spec of the catalogue unless `judged` is false. Rejects if an
  * assertion of the simulator fails, and if a spec has no graph.
@@ -97,8 +106,9 @@ export async function simulateCase(
   const mappings = (judged ? (catalogue.specified?.get(scenario.id) ?? catalogue.mappings ?? []) : []).filter(
     ({ module }) => scenario.withoutSpecs?.includes(module) !== true,
   );
-  const planted: Planted =
-    bug === undefined ? { scenario } : await showingLife(withBug(scenario, bug, catalogue), BEFORE_START, watching.onProgress);
+  const planted: Planted | Refusal =
+    bug === undefined ? { scenario } : await showingLife(plantedOrRefusal(scenario, bug, catalogue), BEFORE_START, watching.onProgress);
+  if (typeof planted === 'string') return planted;
   const ways =
     packaged?.filter(({ mapping }) => mappings.includes(mapping)).map((tracker) => ({ mapping: tracker.mapping, tracker })) ??
     (await waysOf(mappings));

@@ -215,6 +215,8 @@ export interface Violation {
   readonly seenAfterSentence?: string;
   /** Replaces `seen` in signatures and ids of failure groups, which users store. So `seen` can be reworded. */
   readonly seenInIds?: string;
+  /** Replaces `seen` in the title of a group, if its end matters most. */
+  readonly seenInTitle?: string;
   readonly atMicros: Micros;
   readonly nodes: readonly NodeId[];
   /** Index of the trace event that showed the violation. */

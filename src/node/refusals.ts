@@ -37,7 +37,10 @@ const REMEDIES: readonly (readonly [api: RegExp, remedy: string])[] = [
   [/^tty\./, 'a simulated process has no terminal; use process.stdin and process.stdout'],
   [/^createSlidingWindow/, "use the option 'recordsPerChunk'"],
   [/^crypto\.[sS]ign/, 'no seed can repeat its nonce; sign with RSA, Ed25519, a NIST curve or secp256k1'],
-  [/^(?:crypto|ECDH|DiffieHellman)/, "no seed can repeat it; make the key before the run, and pass it in the option 'files' or 'env'"],
+  [
+    /^(?:crypto|ECDH|DiffieHellman)/,
+    "no seed can repeat it; make the key or number before the run, and pass it in the option 'files' or 'env'",
+  ],
 ];
 const OTHER_REMEDY = "replace the module that calls it with the option 'modules' of sim.host";
 

@@ -9,7 +9,17 @@ import type { CheckEvent } from './simulation-events.js';
 export type Evidence = Partial<
   Pick<
     Violation,
-    'history' | 'wrongValues' | 'statement' | 'expected' | 'seen' | 'seenInIds' | 'finding' | 'place' | 'isTimeout' | 'assertion'
+    | 'history'
+    | 'wrongValues'
+    | 'statement'
+    | 'expected'
+    | 'seen'
+    | 'seenInIds'
+    | 'seenInTitle'
+    | 'finding'
+    | 'place'
+    | 'isTimeout'
+    | 'assertion'
   >
 >;
 

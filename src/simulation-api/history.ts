@@ -12,6 +12,7 @@ import { isOperationFailed, type JsonValue, type OperationHistory } from './sim.
 const STEPS_MAX = 5_000_000;
 /** Operations shown from the end of the longest valid order. */
 const SHOWN_MAX = 6;
+const TITLED_MAX = 2;
 
 export interface HistoryViolation {
   /** What does not hold. */
@@ -21,6 +22,8 @@ export interface HistoryViolation {
   readonly seen: string;
   /** Replaces `seen` in reports, but not in the trace and in ids. */
   readonly shown?: string;
+  /** See `Violation.seenInTitle`. */
+  readonly title?: string;
   readonly evidence: HistoryEvidence | undefined;
 }
 
@@ -142,13 +145,15 @@ export class RecordedHistory implements OperationHistory {
     const { result } = checked;
     if (result.verdict !== 'no') return withoutViolation(result.verdict, checked.hasCompared);
     const order = result.prefix.slice(-SHOWN_MAX).map((operation) => checked.invocationOf(operation));
-    const impossible = (words: typeof inWords): string =>
-      `${words(checked.invocationOf(result.stuck))} is impossible ${order.length === 0 ? 'at the beginning' : `after ${order.map(words).join(', ')}`}`;
+    const stuck = checked.invocationOf(result.stuck);
+    const plain = checked.hasKeys ? inWordsWithKey : inWords;
+    const latest = order.slice(-TITLED_MAX).map(plain);
     const violation = {
       check: this.check,
       expected: 'an order of the operations that gives every response',
-      seen: impossible(inWords),
-      ...(checked.hasKeys && { shown: impossible(inWordsWithKey) }),
+      seen: impossible(inWords(stuck), order.map(inWords)),
+      ...(checked.hasKeys && { shown: impossible(plain(stuck), order.map(plain)) }),
+      title: impossible(plain(stuck), order.length > TITLED_MAX ? ['...', ...latest] : latest),
       evidence: checked.evidence,
     };
     return { violation };
@@ -181,6 +186,9 @@ export class RecordedHistory implements OperationHistory {
 
 const withoutViolation = (verdict: string, hasCompared: boolean): Judgement =>
   verdict === 'unknown' ? { violation: 'unknown' } : { whyUndecided: hasCompared ? undefined : ONLY_UPDATES };
+
+const impossible = (stuck: string, order: readonly string[]): string =>
+  `${stuck} is impossible ${order.length === 0 ? 'at the beginning' : `after ${order.join(', ')}`}`;
 
 const inWords = (invocation: Invocation): string => `${invocation.call.process}: ${invocationText(invocation)}`;
 

@@ -34,3 +34,10 @@ test('a register without keys keeps the pairs that it holds', async () => {
   expect(violation.seen).toBe('ben: read = ["x",1] is impossible after ann: write ["x",2]');
   expect(violation.shown).toBeUndefined();
 });
+
+test('the title of a long order keeps its end, which decides', async () => {
+  const history = new RecordedHistory('register', 'serializable');
+  for (const value of [1, 2, 3, 4]) await history.operation('ann', 'write', ['x', value], async () => {});
+  await history.operation('ben', 'read', ['x', null], async () => ['x', 2]);
+  expect(history.judge().violation.title).toBe('ben: read x -> 2 is impossible after ..., ann: write x 3, ann: write x 4');
+});

@@ -111,7 +111,8 @@ function attempt(check: () => unknown, isRetried: (error: unknown) => boolean): 
   }
 }
 
-const historyOf = ({ evidence, finding, seen, shown }: HistoryViolation): Evidence => ({
+const historyOf = ({ evidence, finding, seen, shown, title }: HistoryViolation): Evidence => ({
+  ...(title !== undefined && { seenInTitle: title }),
   ...(shown !== undefined && { seen: shown, seenInIds: seen }),
   ...(evidence && { history: evidence }),
   ...(finding !== undefined && { finding }),

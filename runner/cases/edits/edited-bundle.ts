@@ -8,6 +8,7 @@ import { withAssertionValues } from './assertion-values.js';
 import type { Bundle } from './bundle-cache.js';
 import { editedSources } from './edited-source.js';
 import { UsageError } from '../../../src/core/usage-error.js';
+import { messageOf } from '../../../src/core/values.js';
 
 /** Paths are relative to the root of the package. */
 export interface BundleOrder {
@@ -44,7 +45,7 @@ function editing(root: string, { edits, shared }: BundleOrder): Plugin {
   };
 }
 
-/** The code is CommonJS. Rejects with UsageError for an edit that does not fit. */
+/** The code is CommonJS. Rejects with UsageError for an edit that does not fit, or does not compile. */
 export async function editedBundle(order: BundleOrder): Promise<Bundle> {
   const root = packageRoot();
   const { outputFiles, metafile } = await build({
@@ -66,6 +67,8 @@ export async function editedBundle(order: BundleOrder): Promise<Bundle> {
     metafile: true,
     logLevel: 'silent',
     plugins: [editing(root, order)],
+  }).catch((error: unknown) => {
+    throw new UsageError(`the edited source does not compile: ${messageOf(error)}`, { cause: error });
   });
   const inputs = Object.keys(metafile.inputs);
   const idle = order.edits.find(({ file }) => !inputs.includes(`${EDITED_DIRECTORY}/${file}`));

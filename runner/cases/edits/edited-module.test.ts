@@ -51,6 +51,7 @@ test.each([
     "an edit no longer fits src/kelpie/primitives/lane.ts: 'no such text' must occur once, and occurs 0 times",
   ],
   [{ file: FILE, original: 'result' }, "'result' must occur once"],
+  [{ file: FILE, original: 'result =' }, 'the edited source does not compile'],
   [{ file: 'primitives/stop-signal.ts', original: 'this.#raised = true;' }, 'an edit of primitives/stop-signal.ts can have no effect'],
 ])('the edit %j is rejected', async (edit, message) => {
   await expect(load({ ...edit, replacement: '' })).rejects.toThrow(message);

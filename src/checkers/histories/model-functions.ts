@@ -60,7 +60,7 @@ const succeededAtKey = (answer: HistoryEvent, _: Complaint, call: HistoryEvent):
 function keyed({ value, fields }: HistoryEvent, wrong: Complaint): { readonly key: string; readonly value: Json } {
   if (fields['key'] !== undefined) return { key: plainName(fields['key']), value };
   if (Array.isArray(value) && value.length === 2) return { key: plainName(value[0] as Json), value: value[1] as Json };
-  throw wrong('value', 'a key and a value, such as [x 1], unless the field key names the key');
+  throw wrong('value', 'a key and a value, such as ["x", 1], unless the field key names the key');
 }
 
 const pair = (value: Json, wrong: Complaint): readonly [Json, Json] => {

@@ -20,5 +20,9 @@ for (const mutant of AIMED_MUTANTS.filter(({ invariant }) => named.length === 0 
   console.log(
     `${invariant} (${mutant.defect}): ${own.length} of ${runs.length} runs, ${alone.length} alone; other checks in ${byOthers.length}: ${others.join(', ') || '-'}`,
   );
-  if (alone.length === 0) process.exitCode = 1;
+  if (alone.length > 0) continue;
+  console.error(
+    `FAILED: no run has this defect found by ${invariant} alone; choose a defect that the other checks miss, or remove the invariant`,
+  );
+  process.exitCode = 1;
 }
