@@ -59,9 +59,9 @@ async function moduleAt(path: string): Promise<Module> {
 }
 
 /** Loads a module that runs the user's code. Throws UsageError when that code throws. */
-async function load<Exports>({ url, path }: Module): Promise<Exports> {
+async function load<Exports>({ url, path }: Module, mayBlock = true): Promise<Exports> {
   try {
-    return (await killable(() => import(url))) as Exports;
+    return (await (mayBlock ? killable(() => import(url)) : import(url))) as Exports;
   } catch (error) {
     if (error instanceof UsageError) throw error;
     throw new UsageError(`'${path}' throws while it is loaded: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`);
@@ -177,8 +177,11 @@ export async function findProject(named: Named): Promise<ProjectPlace> {
   return { named, modules };
 }
 
-/** Throws UsageError for a scenario that does not exist, and for a module that throws. */
-export async function loadProject({ named, modules }: ProjectPlace): Promise<Project> {
+/**
+ * Throws UsageError for a scenario that does not exist, and for a module that throws.
+ * @param mayBlock false if the modules are known to finish loading. Ctrl-C then aborts the command's work instead of ending the process.
+ */
+export async function loadProject({ named, modules }: ProjectPlace, { mayBlock = true } = {}): Promise<Project> {
   const asked = textsOf(named);
   const ids = idsOf(named);
   if (modules.length === 0) {
@@ -193,10 +196,10 @@ export async function loadProject({ named, modules }: ProjectPlace): Promise<Pro
   const withBuiltIn = (await builtInScenarios(ids)).length > 0;
   const catalogueUrl = new URL('./project-catalogue.js', import.meta.url);
   catalogueUrl.searchParams.set('modules', JSON.stringify({ modules, withBuiltIn } satisfies ProjectModules));
-  const { catalogue, pathOf } = await load<{ readonly catalogue: Catalogue; readonly pathOf: ReadonlyMap<string, string> }>({
-    url: catalogueUrl.href,
-    path: modules.map(({ path }) => path).join(', '),
-  });
+  const { catalogue, pathOf } = await load<{ readonly catalogue: Catalogue; readonly pathOf: ReadonlyMap<string, string> }>(
+    { url: catalogueUrl.href, path: modules.map(({ path }) => path).join(', ') },
+    mayBlock,
+  );
   const own = catalogue.scenarios.filter(({ id }) => pathOf.has(id));
   const scenarios = asked.length === 0 ? own : asked.flatMap((text) => selected(text, catalogue.scenarios, pathOf));
   if (scenarios.length === 0) throw new UsageError(`the config file ${modules[0]?.path ?? ''} lists no scenario; name one with --scenario`);

@@ -4,9 +4,16 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { afterAll, expect, test } from 'vitest';
 import { bin } from '../fixtures/built.js';
+import { COUNTER_FILES, LOSING_SEED } from '../fixtures/counter-project.js';
 import { UserProject } from '../fixtures/user-project.js';
 
 const project = new UserProject({
+  ...COUNTER_FILES,
+  // The main thread loads it only after the run has failed in a worker.
+  'interrupts.sim.js': `import { isMainThread } from 'node:worker_threads';
+    import { simulation } from 'kelpie-dst';
+    if (isMainThread) process.kill(process.pid, 'SIGINT');
+    export default simulation('interrupts', async (sim) => sim.assert(false, 'it is wrong'));`,
   'spins.sim.js': `import { simulation } from 'kelpie-dst';
     export default simulation('spins', { faults: ['crash/kill'] }, async (sim) => {
       let starts = 0;
@@ -34,14 +41,18 @@ async function interrupted(command, sign) {
 }
 
 test.each(['run --seed', 'replay'])('%s prints the violation before its reruns, and Ctrl-C keeps it', async (command) => {
-  const flags = '--scenario kv-state-atomicity --bug kv-write-through';
-  const { stdout: found } = await interrupted(`storm ${flags} --seeds 20 --fail-fast --reruns 0 --workers 1 --json`, /(?!)/);
-  const [{ smallest }] = JSON.parse(found).failures;
-  const { code, stdout, stderr } = await interrupted(`${command} ${smallest.seed} ${flags} --when`, /Violated/);
+  const { code, stdout, stderr } = await interrupted(`${command} ${LOSING_SEED} --bug no-sync --when`, /Violated/);
   expect(code).toBe(130);
   expect(stdout + stderr).toMatch(/Violated: /);
   expect(stdout).toMatch(/The reruns that explain the failure were interrupted\.[^]*verdict violation[^]*Run it again:/);
   expect(stdout.match(/Violated: /g)).toHaveLength(1);
+});
+
+test('Ctrl-C keeps the report while run loads the project to explain a failure', () => {
+  expect(project.run('kelpie-dst run --scenario ./interrupts.sim.js --seed 1')).toMatchObject({
+    code: 130,
+    stdout: expect.stringMatching(/it is wrong[^]*were interrupted\.[^]*Run it again:/),
+  });
 });
 
 test('a cancelled storm names the seed that spins, whose run shows progress', async () => {

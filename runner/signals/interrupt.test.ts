@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { Interrupted, interruptible } from './interrupt.js';
+import { Interrupted, interruptible, killable } from './interrupt.js';
 
 test('a signal aborts the work, and the listeners are removed afterwards', async () => {
   const before = process.listenerCount('SIGINT');
@@ -26,4 +26,13 @@ test('a copy of the signal is ignored, and a later signal is left to end the pro
     return [100, 1_000].map((ms) => (vi.advanceTimersByTime(ms), process.listenerCount('SIGINT') - before));
   });
   expect(listeners).toEqual([1, 0]);
+});
+
+test('a signal that arrives just before killable work is not lost', async () => {
+  const isAborted = await interruptible(async (signal) => {
+    process.kill(process.pid, 'SIGINT');
+    await killable(() => Promise.resolve());
+    return signal.aborted;
+  });
+  expect(isAborted).toBe(true);
 });

@@ -1,4 +1,5 @@
 /** Turns Ctrl-C into an abort signal for long work. */
+import { setImmediate } from 'node:timers/promises';
 
 /** The reason of the abort signal when the user interrupts a command. */
 export class Interrupted extends Error {
@@ -47,8 +48,15 @@ export async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>
   }
 }
 
+/** Node drops a signal whose listener is removed before the event loop has polled. Only the second turn is sure to follow a poll. */
+async function deliverPendingSignals(): Promise<void> {
+  await setImmediate();
+  await setImmediate();
+}
+
 /** For work that may block the main thread, as a user's code or a debugger does: meanwhile the first signal ends the process. */
 export async function killable<T>(work: () => Promise<T>): Promise<T> {
+  if (listeners.size > 0) await deliverPendingSignals();
   blocking++;
   listeners.forEach(listen);
   try {

@@ -14,11 +14,14 @@ import type { Request } from './request.js';
 class LazyProject {
   readonly #asked: AskedCase;
   readonly #signal: AbortSignal;
+  readonly #mayBlock: boolean;
   #loading: Promise<Project> | undefined;
 
-  constructor(asked: AskedCase, signal: AbortSignal) {
+  /** @param mayBlock false if a worker has loaded the project already */
+  constructor(asked: AskedCase, signal: AbortSignal, { mayBlock = true } = {}) {
     this.#asked = asked;
     this.#signal = signal;
+    this.#mayBlock = mayBlock;
   }
 
   get(): Promise<Project> {
@@ -27,7 +30,7 @@ class LazyProject {
   }
 
   async #load(): Promise<Project> {
-    const loaded = await loadProject(this.#asked.project);
+    const loaded = await loadProject(this.#asked.project, { mayBlock: this.#mayBlock });
     await (await import('../../tla/conformance/explore-first.js')).exploreFirst(this.#signal, loaded.catalogue);
     return loaded;
   }
@@ -78,7 +81,7 @@ async function runInWorker(request: Request): Promise<FirstRun> {
   };
   // Whether TLC can check the scenario must be known before the run.
   const outcome = usesTlc ? undefined : await drawAndRun(asked, { ...running, keep }, (drawn) => printOpening(drawn, request));
-  if (outcome !== undefined) return { outcome, project: new LazyProject(asked, bounds.signal), kept };
+  if (outcome !== undefined) return { outcome, project: new LazyProject(asked, bounds.signal, { mayBlock: false }), kept };
   // If the worker could not generate the case, trying here shows the user why.
   // Before the graphs of specs are read or explored, so that a wrong name is refused at once.
   const loaded = await loadProject(asked.project);
