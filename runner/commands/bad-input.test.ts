@@ -15,6 +15,7 @@ beforeAll(() => {
   writeFileSync(join(folder, 'broken.json'), '{');
   writeFileSync(join(folder, 'Flag.tla'), '---- MODULE Flag ----\n====\n');
   writeFileSync(join(folder, 'Flag.cfg'), 'INIT Init\nNEXT Next\nINVARIENT IsFlag\n');
+  writeFileSync(join(folder, 'empty.md'), '# nothing\n');
   process.chdir(folder);
 });
 afterAll(() => {
@@ -98,7 +99,32 @@ test.each([
   [['--resume'], 'name it with --out'],
   [['--resume', '--out', 'nothing'], "'nothing' has no storm"],
   [['--sceanrio', 'x'], "did you mean '--scenario'?"],
+  [['--guided', '50'], 'with --out'],
+  [['--guided', '100', '--out', 'x'], '90'],
+  [['--guided', '50', '--out', 'x', '--shard', '1/2'], '--from of its own'],
 ])('storm %j', async (args, text) => expect(await rejectionOf('storm', ...args)).toContain(text));
+
+test.each([
+  [
+    ['--scenario', 'forwarding'],
+    "'forwarding' has no small case to explore; choose one of kelpie-cluster, kv-state-atomicity, single-activation-race",
+  ],
+  [['--depth', 'deep'], "--depth 'deep'"],
+])('explore %j', async (args, text) => expect(await rejectionOf('explore', ...args)).toContain(text));
+
+test.each([
+  [['--default-storm', '1000', '--seeds', '5'], '--default-storm and --seeds both say'],
+  [['--default-storm', '0'], "--default-storm '0' is not valid"],
+  [['--from', '1', '--from', '2', '--storms', '3'], 'leave --storms out'],
+  [['racyclaim'], "there is no bug 'racyclaim'; did you mean 'racy-claim'?", 'list bugs'],
+  [['--storms', '0'], "--storms '0' is not valid; give an integer from 1"],
+  [['--scenario', 'kelpie-clustr'], "did you mean 'kelpie-cluster'?"],
+  [['--gate', 'nowhere.md'], "--gate 'nowhere.md' cannot be read", 'bugs --out nowhere.md'],
+  [['--gate', 'empty.md'], "--gate 'empty.md' has no bug that was found within"],
+])('bugs %j', async (args, ...texts) => {
+  const stderr = await rejectionOf('bugs', ...args);
+  for (const text of texts) expect(stderr).toContain(text);
+});
 
 test.each([
   [['nothing.json'], /^kelpie-dst: 'nothing.json' cannot be read: ENOENT/],

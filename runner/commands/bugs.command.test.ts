@@ -9,7 +9,9 @@ import type { Detection } from '../campaigns/known-bugs/detection.js';
 import { mixOf, scenarioOfSeed } from '../cases/seed-scenario.js';
 import { catalogue } from '../../scenarios/kelpie-catalogue.js';
 import { bin } from '../fixtures/built.js';
+import { counterProject } from '../fixtures/counter-project.js';
 
+const counter = counterProject();
 let folder: string;
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'kelpie-dst-bugs-'));
@@ -54,10 +56,9 @@ test('--gate leaves out a bug that takes few runs, but more seeds than the storm
 });
 
 test('a bug that is not found is exit code 1', () => {
-  // This scenario has no agents, so it does not use the write-ahead log.
-  const { code, stdout } = bugs('wal-no-replay', '--storms', '1', '--seeds', '1', '--workers', '1', '--scenario', 'kv-state-atomicity');
+  const { code, stdout } = counter.run('kelpie-dst bugs no-sync --from 1 --seeds 1 --workers 1');
   expect(code).toBe(1);
-  expect(stdout).toContain('0 of 1 known bug found; not found: wal-no-replay');
+  expect(stdout).toContain('0 of 1 known bug found; not found: no-sync');
 });
 
 test('a bug counts only by its own check, in a run that the default storm has', () => {
@@ -75,24 +76,4 @@ test('a failure by another check does not find a bug', { tags: 'full' }, () => {
   const asked = ['--scenario', 'wal-model', '--seeds', '3', '--storms', '1', '--workers', '1'];
   expect(spawnSync(process.execPath, [bin, 'storm', '--bug', 'wal-duplicate-key', ...asked.slice(0, 4)], { cwd: folder }).status).toBe(1);
   expect(bugs('wal-duplicate-key', ...asked)).toMatchObject({ code: 1, stdout: expect.stringContaining('not found: wal-duplicate-key') });
-});
-
-test.each<[readonly string[], readonly string[]]>([
-  [['--default-storm', '1000', '--seeds', '5'], ['--default-storm and --seeds both say']],
-  [['--default-storm', '0'], ["--default-storm '0' is not valid"]],
-  [['--from', '1', '--from', '2', '--storms', '3'], ['leave --storms out']],
-  [['racyclaim'], ["there is no bug 'racyclaim'; did you mean 'racy-claim'?", 'list bugs']],
-  [['--storms', '0'], ["--storms '0' is not valid; give an integer from 1"]],
-  [['--scenario', 'kelpie-clustr'], ["did you mean 'kelpie-cluster'?"]],
-  [
-    ['--gate', 'nowhere.md'],
-    ["--gate 'nowhere.md' cannot be read", 'bugs --out nowhere.md'],
-  ],
-  [['--gate', 'empty.md'], ["--gate 'empty.md' has no bug that was found within"]],
-])('%j is rejected', { tags: 'full' }, (args, texts) => {
-  writeFileSync(join(folder, 'empty.md'), '# nothing\n');
-  const { code, stdout, stderr } = bugs(...args);
-  expect(code).toBe(2);
-  expect(stdout).toBe('');
-  for (const text of texts) expect(stderr).toContain(text);
 });

@@ -51,3 +51,11 @@ test('shrink stops at its bound, and rejects a seed that passes and a path that 
     { command: `kelpie-dst shrink ${LOSING_SEED} --bug no-sync --out nowhere/x.json`, code: 2, verdict: 'cannot be written' },
   ]),
 );
+
+test('explore finds a bug, exhausts its depth, and stops at its bound on runs', { tags: 'full' }, () =>
+  expectTranscript(project, 'explore', [
+    { command: 'kelpie-dst explore --bug counts-retries --workers 1', code: 1, verdict: 'verdict violation' },
+    { command: 'kelpie-dst explore --depth 5 --workers 1', code: 0, verdict: '  exhausted: no schedule' },
+    { command: 'kelpie-dst explore --runs 3 --workers 1', code: 3, verdict: 'not exhausted, so undecided' },
+  ]),
+);

@@ -1,25 +1,15 @@
 /** Tests the built `explore` command. */
 // @module-tag slow
-import { spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { fullOnly } from '../../../src/fixtures/effort.js';
 import type { CaseFile } from '../../cases/case.js';
-import { bin } from '../../fixtures/built.js';
+import { counterProject } from '../../fixtures/counter-project.js';
 import { UserProject } from '../../fixtures/user-project.js';
 
-let folder: string;
-beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'kelpie-dst-explore-'));
-});
-afterAll(() => rmSync(folder, { recursive: true }));
-
-function kelpie(...args: readonly string[]) {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [bin, ...args], { cwd: folder, encoding: 'utf8' });
-  return { code: status, stdout, stderr };
-}
+const counter = counterProject();
+const kelpie = (...args: readonly string[]) => counter.run(`kelpie-dst ${args.join(' ')}`);
 
 interface Document {
   readonly verdict: string;
@@ -45,14 +35,14 @@ test.each([
   const found = JSON.parse(stdout) as Document;
   expect(found).toMatchObject({ verdict: 'violation', cutShort: 'failure', exhausted: false, saved: `${scenario}-${bug}.explored.json` });
   expect(found.violations[0]?.invariant).toBe(invariant);
-  const file = JSON.parse(readFileSync(join(folder, found.saved ?? ''), 'utf8')) as CaseFile;
+  const file = JSON.parse(counter.read(found.saved ?? '')) as CaseFile;
   expect(file.expected.traceHash).toBe(found.traceHash);
   expect(kelpie('replay', found.saved ?? '')).toMatchObject({ code: 1, stdout: expect.stringMatching(/^reproduced: /m) as string });
 });
 
-test('exhausts a bound without a failure of the correct runtime, equally with one worker and with two', { tags: 'full' }, () => {
+test('exhausts a bound without a failure of the correct counter, equally with one worker and with two', { tags: 'full' }, () => {
   const [one, two] = ['1', '2'].map((workers) => {
-    const { code, stdout } = kelpie('explore', '--scenario', 'kv-state-atomicity', '--depth', '5', '--workers', workers, '--json');
+    const { code, stdout } = kelpie('explore', '--depth', '8', '--workers', workers, '--json');
     expect(code).toBe(0);
     return { ...(JSON.parse(stdout) as Document), wallMs: 0 };
   });
@@ -61,24 +51,7 @@ test('exhausts a bound without a failure of the correct runtime, equally with on
   expect(one?.runs).toBeGreaterThan(10);
   expect(one?.beyond).toBeGreaterThan(0);
   expect(two).toEqual(one);
-  expect(existsSync(join(folder, 'kv-state-atomicity.explored.json'))).toBe(false);
-});
-
-test('reports that the search reached its bound on runs', { tags: 'full' }, () => {
-  const { code, stdout } = kelpie('explore', '--scenario', 'kv-state-atomicity', '--runs', '3', '--workers', '1');
-  expect(code).toBe(3);
-  expect(stdout).toMatch(
-    /not exhausted, so undecided: the search reached its bound on runs without a failure \(3 of \d+ known routes were run, among them all with fewer than 1 deviation from the default schedule\); raise --runs/,
-  );
-});
-
-test('rejects a scenario without a small case, and lists those that have one', { tags: 'full' }, () => {
-  const { code, stderr } = kelpie('explore', '--scenario', 'forwarding');
-  expect(code).toBe(2);
-  expect(stderr).toMatch(
-    /'forwarding' has no small case to explore; choose one of kelpie-cluster, kv-state-atomicity, single-activation-race/,
-  );
-  expect(kelpie('explore', '--depth', 'deep')).toMatchObject({ code: 2, stderr: expect.stringMatching(/--depth 'deep'/) as string });
+  expect(existsSync(join(counter.directory, 'counter.explored.json'))).toBe(false);
 });
 
 test.each([
