@@ -103,7 +103,7 @@ describe('a case from a file', () => {
     [
       'a parameter out of range',
       withParams({ rate: { numerator: 3, denominator: 2 } }),
-      "the parameters of fault 'disk/read-fail#1' are wrong: rate must be a rate",
+      'the parameters of fault \'disk/read-fail#1\' are wrong: rate must be a rate {numerator, denominator} of integers with 0 <= numerator <= denominator, 1 <= denominator, not {"numerator":3,"denominator":2}',
     ],
     ['a missing parameter', withParams({ nodes: [] }), 'nodes must be a list of at least 1 different node names, not []'],
     ['an unknown parameter', withParams({ rat: 1 }), 'rat is no parameter; there are startMicros, durationMicros, nodes, rate'],
@@ -125,14 +125,19 @@ describe('a case from a file', () => {
     [
       'a fault that the scenario cannot have',
       { ...drawn, scenario: 'zombie-owner', knobs: {} },
-      "fault 'disk/read-fail' needs disk, which scenario 'zombie-owner' does not have",
+      "fault 'disk/read-fail' needs disk, which scenario 'zombie-owner' does not have; 'kelpie-dst list scenarios --json' shows what each scenario offers",
     ],
     [
       'an unknown knob',
       { ...drawn, knobs: { leaseMicro: 1 } },
       "the case sets knob 'leaseMicro', which scenario 'kelpie-cluster' does not have; did you mean 'leaseMicros'?",
     ],
-    ['a knob out of range', { ...drawn, knobs: { hops: 1.5 } }, "the case sets knob 'hops' to 1.5, and it must be an integer from 1 to 3"],
+    ['a knob above its range', { ...drawn, knobs: { hops: 99 } }, "the case sets knob 'hops' to 99, and it must be an integer from 1 to 3"],
+    [
+      'a knob that is no integer',
+      { ...drawn, knobs: { hops: 1.5 } },
+      "the case sets knob 'hops' to 1.5, and it must be an integer from 1 to 3",
+    ],
     [
       'an unknown buggify point',
       { ...drawn, choices: { 'commit/wai': 4 } },
