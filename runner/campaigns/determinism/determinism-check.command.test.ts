@@ -1,10 +1,9 @@
 /** The determinism check finds programs that depend on the host. Tests the built modules, because the check forks them. */
 // @module-tag slow
 import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { catalogue as known } from '../../../scenarios/kelpie-catalogue.js';
 import { draw } from '../../cases/draw.js';
 import { catalogue } from '../../fixtures/leaky-catalogue.js';
-import { built, builtIn } from '../../fixtures/built.js';
+import { built } from '../../fixtures/built.js';
 import type { Case } from '../../../src/core/run.js';
 import type { DeterminismOutcome } from './determinism.js';
 
@@ -42,20 +41,9 @@ describe('a determinism check', () => {
   });
 
   test('passes a run that ends at a violation, because the other process judges it too', { tags: 'full' }, async () => {
-    const scenario = known.scenarios.find(({ id }) => id === 'single-activation-race');
-    if (scenario === undefined) throw new Error('no scenario single-activation-race');
-    const other = new DeterminismCheck(builtIn);
-    try {
-      for (let seed = 0; ; seed++) {
-        const buggy: Case = { ...draw(seed, scenario, { faults: known.faults }), bug: 'racy-claim' };
-        const { run } = await runCase(buggy, builtIn);
-        if (run.verdict !== 'violation') continue;
-        expect(await other.check(buggy, run)).toEqual({ kind: 'equal', traceHash: run.traceHash });
-        return;
-      }
-    } finally {
-      other.end();
-    }
+    const { run } = await runCase(caseOf('violates'), { catalogueUrl });
+    expect(run.verdict).toBe('violation');
+    expect(await check.check(caseOf('violates'), run)).toEqual({ kind: 'equal', traceHash: run.traceHash });
   });
 
   test('shows the event, both stacks, and the clock that was saved before the guard was active', async () => {

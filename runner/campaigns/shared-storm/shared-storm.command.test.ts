@@ -14,9 +14,10 @@ import { bin } from '../../fixtures/built.js';
 import { counterProject } from '../../fixtures/counter-project.js';
 import { SHORT_LIVED } from '../../fixtures/short-lived.js';
 
-const SEEDS = 24;
-/** Several runs fail. They take long enough that a test can stop the storm after its first results. */
-const STORM = ['storm', '--scenario', 'wal-recovery', '--bug', 'wal-no-replay', '--seeds', String(SEEDS), '--workers', '1', '--json'];
+/** So many that a test can stop the storm after its first results. */
+const SEEDS = 320;
+/** Half of the runs fail. */
+const STORM = ['storm', '--bug', 'no-sync', '--seeds', String(SEEDS), '--workers', '1', '--json'];
 /** Without shrinking, which takes time. */
 const PLAIN = [...STORM, '--no-shrink'];
 /** Redis can answer within a millisecond, so a budget of 1 ms may let a batch begin. */
@@ -229,15 +230,15 @@ describe.skipIf(!hasRedis)(NAME, () => {
     const redis = looking();
     const rejected = async (says: string, ...args: readonly string[]): Promise<void> => {
       const before = await redis.keys('*');
-      const { code, stdout, stderr } = await kelpie('storm', '--scenario', 'wal-recovery', '--queue', server.url, ...args);
+      const { code, stdout, stderr } = await kelpie('storm', '--queue', server.url, ...args);
       expect({ code, stdout, stderr }).toEqual({ code: 2, stdout: '', stderr: expect.stringContaining(says) as string });
       expect((await redis.keys('*')).sort()).toEqual(before.sort());
     };
-    expect((await kelpie('storm', '--scenario', 'wal-recovery', '--seeds', '2', '--queue', server.url)).code).toBe(0);
+    expect((await kelpie('storm', '--seeds', '2', '--queue', server.url)).code).toBe(0);
     // A temporary key of BullMQ.
     await redis.del('kelpie-dst:storm:stalled-check');
     await rejected('has seeds 2, and this command on', '--seeds', '3');
-    await rejected('has bug null, and this command on', '--seeds', '2', '--bug', 'wal-no-replay');
+    await rejected('has bug null, and this command on', '--seeds', '2', '--bug', 'no-sync');
     const header = JSON.parse((await redis.get('kelpie-dst:storm:storm')) ?? '') as Record<string, unknown>;
     await redis.set('kelpie-dst:storm:storm', JSON.stringify({ ...header, code: '0123456789abcdef' }));
     await rejected('has code 0123456789abcdef, and this command on', '--seeds', '2');

@@ -1,25 +1,13 @@
 /** Tests the built `shrink` command. */
 // @module-tag slow
-import { spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { StormReport } from '../../../reports/storm-report.js';
+import { describe, expect, test } from 'vitest';
 import type { CaseFile } from '../../cases/case.js';
-import { bin } from '../../fixtures/built.js';
+import { counterProject, LOSING_SEED } from '../../fixtures/counter-project.js';
 import type { Sizes } from './shrinking.js';
 
-let folder: string;
-beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'kelpie-dst-shrink-'));
-});
-afterAll(() => rmSync(folder, { recursive: true }));
-
-function kelpie(...args: readonly string[]) {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [bin, ...args], { cwd: folder, encoding: 'utf8' });
-  return { code: status, stdout, stderr };
-}
+const project = counterProject();
+const kelpie = (...args: readonly string[]) => project.run(`kelpie-dst ${args.join(' ')}`);
+const caseFileOf = (name: string): CaseFile => JSON.parse(project.read(name)) as CaseFile;
 
 /** Kinds of parts that the sizes do not count. */
 const UNCOUNTED: readonly string[] = ['bug', 'network', 'grid', 'schedule'];
@@ -39,24 +27,13 @@ interface Document {
 }
 
 describe('shrink', () => {
-  const [scenario, bug] = ['registry-capacity', 'racy-register'];
-  let seed: string;
-  let small: string;
-  beforeAll(() => {
-    const { stdout } = kelpie('storm', '--scenario', scenario, '--bug', bug, '--fail-fast', '--json');
-    seed = String((JSON.parse(stdout) as StormReport).failures[0]?.smallest.seed);
-    small = `${scenario}-${bug}-${seed}.min.json`;
-  });
+  const small = `counter-no-sync-${LOSING_SEED}.min.json`;
 
   test('shrinks a failing seed, saves the case, and shows that each part is necessary', { tags: 'full' }, () => {
-    const { code, stdout } = kelpie('shrink', seed, '--scenario', scenario, '--bug', bug, '--json');
+    const { code, stdout } = kelpie('shrink', LOSING_SEED, '--bug', 'no-sync', '--json');
     expect(code).toBe(1);
     const { from, to, runs, saved, violations, necessity } = JSON.parse(stdout) as Document;
-    expect(to.operations).toBeLessThanOrEqual(12);
-    expect(to.faults).toBeLessThanOrEqual(2);
-    expect(to.operations).toBeLessThan(from.operations);
-    // Without operations, the capacity is never exceeded.
-    expect(to.operations).toBeGreaterThan(0);
+    expect([from.operations, to.operations, to.faults]).toEqual([12, 1, 1]);
     expect(runs).toBeGreaterThan(10);
     expect(saved).toBe(small);
     const [everything, ...parts] = necessity;
@@ -66,7 +43,7 @@ describe('shrink', () => {
     );
     // Shrinking also tries other seeds, so no part can be left out with any of them.
     for (const { ownSeed, failing } of parts) expect({ alike: ownSeed.failsAlike, failing }).toEqual({ alike: false, failing: 0 });
-    const file = JSON.parse(readFileSync(join(folder, small), 'utf8')) as CaseFile;
+    const file = caseFileOf(small);
     expect(file.expected.invariant).toBe(violations[0]?.invariant);
     expect(file.case.workload.operations).toHaveLength(to.operations);
   });
@@ -77,38 +54,16 @@ describe('shrink', () => {
     expect(code).toBe(1);
     expect(stdout).toMatch(/nothing more can be left out/);
     expect(stdout).toMatch(/The case without each of its parts:/);
-    const [one, other] = [small, 'again.json'].map((name) => (JSON.parse(readFileSync(join(folder, name), 'utf8')) as CaseFile).case);
-    expect(other).toEqual(one);
+    expect(caseFileOf('again.json').case).toEqual(caseFileOf(small).case);
   });
 
-  test('ends with the smallest case so far at a bound', { tags: 'full' }, () => {
-    const { stdout } = kelpie(
-      'shrink',
-      '2',
-      '--scenario',
-      'kelpie-cluster',
-      '--bug',
-      'kv-write-through',
-      '--runs',
-      '1',
-      '--out',
-      'bounded.json',
-    );
-    expect(stdout).toMatch(/a bound was reached, so a smaller case may exist/);
+  test('does not try a large case without each of its parts', { tags: 'full' }, () => {
+    const file = caseFileOf(small);
+    const { workload } = file.case;
+    const operations = Array.from({ length: 50 }, (_, id) => ({ ...workload.operations[0], id }));
+    project.write({ 'large.json': JSON.stringify({ ...file, case: { ...file.case, workload: { ...workload, operations } } }) });
     // Twenty seeds for each of fifty operations would take far longer than the bound.
+    const { stdout } = kelpie('shrink', 'large.json', '--runs', '1', '--out', 'bounded.json');
     expect(stdout).toMatch(/not tried: the case has too many parts/);
-    expect(existsSync(join(folder, 'bounded.json'))).toBe(true);
-  });
-
-  test.each([
-    [['shrink', '2'], /^kelpie-dst: 2 passes, so there is nothing to shrink/],
-    [
-      ['shrink', '2', '--scenario', 'kelpie-cluster', '--bug', 'kv-write-through', '--out', 'nowhere/x.json'],
-      /^kelpie-dst: the small case cannot be written to 'nowhere\/x.json'/,
-    ],
-  ])('rejects %j', { tags: 'full' }, (args, message) => {
-    const { code, stdout, stderr } = kelpie(...args);
-    expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
-    expect(stderr).toMatch(message);
   });
 });

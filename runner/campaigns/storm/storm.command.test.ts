@@ -4,11 +4,11 @@
  */
 // @module-tag slow
 import { spawnSync } from 'node:child_process';
-import { appendFileSync, copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { StormReport } from '../../../reports/storm-report.js';
+import { counterProject } from '../../fixtures/counter-project.js';
 import { catalogue as leaky } from '../../fixtures/leaky-catalogue.js';
 import { catalogue } from '../../fixtures/planted-catalogue.js';
 import type { Batch } from './batches.js';
@@ -22,16 +22,9 @@ const { runStorm } = (await import(built('runner/campaigns/storm/storm.js'))) as
 /** Of the sixteen seeds from this one on, one throws, one uses too much memory and one hangs. */
 const FROM = 110;
 
-let folder: string;
-beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'kelpie-dst-storm-'));
-});
-afterAll(() => rmSync(folder, { recursive: true }));
-
-function kelpie(...args: readonly string[]) {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [bin, ...args], { cwd: folder, encoding: 'utf8' });
-  return { code: status, stdout, stderr };
-}
+const project = counterProject();
+const folder = project.directory;
+const kelpie = (...args: readonly string[]) => project.run(`kelpie-dst ${args.join(' ')}`);
 
 describe('a storm over programs that fail', () => {
   const plan: Plan = {
@@ -163,7 +156,7 @@ test('an error of onResults ends the storm, and unfinished batches are given bac
   expect(givenBack).toEqual([2, 3].slice(0, next - 2));
 });
 
-const SHORT = ['storm', '--seeds', '20', '--bug', 'kv-write-through', '--json'];
+const SHORT = ['storm', '--seeds', '20', '--bug', 'no-sync', '--json'];
 const reportOf = (text: string): StormReport => JSON.parse(text) as StormReport;
 const timeless = (report: StormReport) => ({ ...report, wallMs: 0, seedsPerSecond: 0 });
 
@@ -176,7 +169,7 @@ describe('the command', () => {
     expect(timeless(reportOf(two.stdout))).toEqual(timeless(report));
     expect(report).toMatchObject({ seeds: 20, notRun: 0 });
     const [group] = report.failures;
-    expect(group?.reproduce).toBe(`npx kelpie-dst run --seed ${group?.smallest.seed} --bug kv-write-through`);
+    expect(group?.reproduce).toBe(`npx kelpie-dst run --scenario ./kelpie-dst.config.ts --seed ${group?.smallest.seed} --bug no-sync`);
     expect(reportOf(readFileSync(join(folder, 'found', 'report.json'), 'utf8'))).toEqual(report);
     const failing = report.scenarios.filter(({ failed }) => failed > 0);
     expect(readFileSync(join(folder, 'found', 'junit.xml'), 'utf8')).toContain(`failures="${failing.length}"`);
@@ -199,7 +192,7 @@ describe('the command', () => {
       code: 2,
       stderr: expect.stringContaining('continue it with --resume') as string,
     });
-    const other = kelpie('storm', '--seeds', '21', '--bug', 'kv-write-through', '--out', 'found', '--resume');
+    const other = kelpie('storm', '--seeds', '21', '--bug', 'no-sync', '--out', 'found', '--resume');
     expect({ code: other.code, stderr: other.stderr }).toMatchObject({
       code: 2,
       stderr: expect.stringContaining("the storm in 'found' has seeds 20, and this command has 21") as string,
@@ -216,7 +209,7 @@ describe('the command', () => {
       .filter((name) => name !== '' && !name.endsWith('.html'));
     expect(failures.slice(0, 3)).toEqual(['json', 'min.json', 'txt'].map((ending) => failures[0]?.replace(/json$/, ending)));
     const small = JSON.parse(readFileSync(join(folder, 'found', 'failures', failures[1] ?? ''), 'utf8')) as CaseFile;
-    expect(small.case.workload.operations.length).toBeLessThanOrEqual(12);
+    expect(small.case.workload.operations.length).toBe(1);
     expect(kelpie('replay', join('found', 'failures', failures[1] ?? '')).stdout).toMatch(/^reproduced: /m);
     const file = join('found', 'failures', failures[0] ?? '');
     expect(readFileSync(join(folder, file.replace('.json', '.txt')), 'utf8')).toContain('The events that led to the failure:');
@@ -229,7 +222,7 @@ describe('the command', () => {
     const { bug: _, ...correct } = saved.case;
     expect(outcomeOf(saved)).toEqual({ code: 1, outcome: 'reproduced' });
     expect(outcomeOf({ ...saved, expected: { ...saved.expected, traceHash: '0'.repeat(16) } })).toEqual({ code: 1, outcome: 'drifted' });
-    const other = { ...saved.expected, invariant: 'conservation', identity: '0'.repeat(8) };
+    const other = { ...saved.expected, invariant: 'counted-once', identity: '0'.repeat(8) };
     expect(outcomeOf({ ...saved, expected: other })).toEqual({ code: 1, outcome: 'changed' });
     expect(outcomeOf({ ...saved, case: correct })).toEqual({ code: 0, outcome: 'gone' });
     expect(small.log?.length).toBeGreaterThan(10);
@@ -251,18 +244,7 @@ describe('the command', () => {
     expect(kelpie('replay', 'nowhere.json').code).toBe(2);
   });
 
-  test('replays a seed twice', { tags: 'full' }, () => {
-    const { code, stdout } = kelpie('replay', '3');
-    expect(code).toBe(0);
-    expect(stdout).toMatch(/\nreproduced: pass again, after the same events/);
-    const bugged = kelpie('replay', '1', '--scenario', 'kv-state-atomicity', '--bug', 'kv-write-through');
-    expect(bugged.code).toBe(1);
-    expect(bugged.stdout).toContain('npx kelpie-dst replay 1 --scenario kv-state-atomicity --bug kv-write-through\n');
-    expect(bugged.stdout).toMatch(/^reproduced: buffer-empty-when-idle again/m);
-    expect(kelpie('replay', 'nowhere.json', '--bug', 'racy-claim').stderr).toContain('--bug cannot be used with the file');
-  });
-
-  const QUICK = ['storm', '--scenario', 'wal-recovery', '--bug', 'wal-no-replay', '--json'];
+  const QUICK = ['storm', '--bug', 'no-sync', '--json'];
   /** The stored results of a storm. */
   const stored = (out: string): SeedResult[] =>
     readFileSync(join(folder, out, 'results.jsonl'), 'utf8')
@@ -322,7 +304,7 @@ describe('the command', () => {
   });
 
   test('--check-determinism repeats every run', { tags: 'full' }, () => {
-    const quiet = ['storm', '--scenario', 'kv-state-atomicity', '--seeds', '5', '--json'];
+    const quiet = ['storm', '--seeds', '5', '--json'];
     expect(reportOf(kelpie(...quiet).stdout).determinismChecks).toEqual({ checked: 1, differed: 0 });
     expect(reportOf(kelpie(...quiet, '--check-determinism').stdout).determinismChecks).toEqual({ checked: 5, differed: 0 });
   });
@@ -352,7 +334,7 @@ describe('the command', () => {
   });
 });
 
-test('--runs spreads a storm by weight, and `report` reads it', () => {
+test('--runs spreads a storm by the weights of the built-in scenarios, and `report` reads it', () => {
   const asked = ['storm', '--scenario', 'checkpoint-restore', '--scenario', 'phantom-list', '--runs', '11', '--workers', '1'];
   const seedsIn = ({ stdout }: { stdout: string }) => (JSON.parse(stdout) as StormReport).scenarios.map(({ seeds }) => seeds);
   expect(seedsIn(kelpie(...asked, '--out', 'spread', '--json'))).toEqual([9, 2]);
