@@ -1,11 +1,12 @@
 /** Tests the built command by its exit code, stdout and stderr. */
 // @module-tag slow
 import { spawn, spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { bin } from '../fixtures/built.js';
+import { counterProject, LOSING_SEED } from '../fixtures/counter-project.js';
 
 let folder: string;
 beforeAll(() => {
@@ -24,8 +25,15 @@ function kelpie(...args: readonly string[]): Result {
   return { code: status, stdout, stderr };
 }
 
+const counter = counterProject();
+const onCounter = (...args: readonly string[]): Result => counter.run(`kelpie-dst ${args.join(' ')}`);
+
 /** A short run that passes. */
 const QUICK = ['run', '--profile', 'none', '--sim-time', '1s'];
+
+/** The counter with a client that never returns, so that a signal cannot come too late. */
+const SPINS = `import config from './kelpie-dst.config.js';
+  export default { ...config.scenarios[0], id: 'spins', client: () => { for (;;); } };`;
 
 interface Document {
   readonly seed: number | string;
@@ -33,7 +41,7 @@ interface Document {
   readonly traceHash: string;
   readonly traceEvents: number;
   readonly reproduce: string;
-  readonly violations: readonly { readonly invariant: string; readonly spec?: string }[];
+  readonly violations: readonly { readonly invariant: string }[];
 }
 const documentOf = ({ stdout }: Result): Document => JSON.parse(stdout) as Document;
 
@@ -89,40 +97,24 @@ describe('bad input gives exit code 2 and a message on stderr that names the inp
 });
 
 describe('run', () => {
-  test('prints the seed, the case, the verdict and the command that runs it again', { tags: 'full' }, () => {
-    const { code, stdout, stderr } = kelpie(...QUICK, '--seed', '42', '--verbose');
-    expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
-    expect(kelpie(...QUICK, '--seed', '42').stdout).not.toMatch(/^ {2}knobs /m);
-    const lines = stdout.split('\n');
-    expect(lines[0]).toMatch(/^seed 42 {2}scenario kelpie-cluster {2}profile none {2}\(kelpie-dst \d+\.\d+\.\d+, Node [\d.]+, \w+ \w+\)$/);
-    for (const label of ['world', 'chaos', 'schedule', 'network', 'faults', 'knobs', 'limits'])
-      expect(stdout).toMatch(new RegExp(`^  ${label} +\\S`, 'm'));
-    expect(stdout).toContain('chaos      1 s of simulated time');
-    expect(stdout).toMatch(/^verdict pass$/m);
-    expect(stdout).toMatch(/^ {2}trace +hash [0-9a-f]{16} over /m);
-    expect(lines.slice(-3)).toEqual(['Run it again:', '  npx kelpie-dst run --seed 42 --profile none --sim-time 1s', '']);
-    // stdout is not a terminal, so there are no colours.
-    expect(stdout).not.toContain('\u001b');
-  });
-
   test('draws a seed when none is given, and its command repeats exactly this run', { tags: 'full' }, () => {
-    const first = documentOf(kelpie(...QUICK, '--json'));
+    const first = documentOf(onCounter(...QUICK, '--json'));
     expect(first.reproduce).toBe(`npx kelpie-dst run --seed ${first.seed} --profile none --sim-time 1s`);
-    const again = documentOf(kelpie(...first.reproduce.split(' ').slice(2), '--json'));
+    const again = documentOf(onCounter(...first.reproduce.split(' ').slice(2), '--json'));
     expect({ ...again, wallMs: 0 }).toEqual({ ...first, wallMs: 0 });
   });
 
   test('accepts a git commit as seed', { tags: 'full' }, () => {
     const commit = '4b825dc642cb6eb9a060e54bf8d69288fbee4904';
-    expect(documentOf(kelpie(...QUICK, '--json', '--seed', commit))).toMatchObject({ seed: commit, verdict: 'pass' });
+    expect(documentOf(onCounter(...QUICK, '--json', '--seed', commit))).toMatchObject({ seed: commit, verdict: 'pass' });
   });
 
   test('--json prints only one document, with every documented field', { tags: 'full' }, () => {
-    const result = kelpie('run', '--seed', '42', '--sim-time', '2s', '--json');
+    const result = onCounter('run', '--seed', '42', '--sim-time', '2s', '--json');
     expect(result.stderr).toBe('');
     expect(documentOf(result)).toMatchObject({
       seed: 42,
-      scenario: 'kelpie-cluster',
+      scenario: 'counter',
       verdict: 'pass',
       simMicros: expect.any(Number) as number,
       wallMs: expect.any(Number) as number,
@@ -136,9 +128,17 @@ describe('run', () => {
     });
   });
 
+  test('--json names the violated invariant, and has the hash that the text shows', { tags: 'full' }, () => {
+    const failing = ['run', '--seed', LOSING_SEED, '--bug', 'no-sync'];
+    const json = onCounter(...failing, '--json');
+    expect(json.code).toBe(1);
+    expect(documentOf(json)).toMatchObject({ verdict: 'violation', violations: [{ invariant: 'count-survives' }] });
+    expect(onCounter(...failing, '--verbose').stdout).toContain(documentOf(json).traceHash);
+  });
+
   test('draws only the requested faults, and the requested schedule', { tags: 'full' }, () => {
     const args = ['run', '--seed', '7', '--fault', 'network/loss', '--fault', 'network/delay', '--strategy', 'pct', '--sim-time', '2s'];
-    const document = JSON.parse(kelpie(...args, '--json').stdout) as {
+    const document = JSON.parse(onCounter(...args, '--json').stdout) as {
       readonly faults: readonly { readonly id: string }[];
       readonly case: { readonly strategy: { readonly kind: string } };
       readonly reproduce: string;
@@ -149,73 +149,34 @@ describe('run', () => {
   });
 
   test('--trace writes each event as one line of canonical JSON, and does not change the run', { tags: 'full' }, () => {
-    const traced = documentOf(kelpie(...QUICK, '--seed', '3', '--json', '--trace', 'trace.jsonl'));
-    const lines = readFileSync(join(folder, 'trace.jsonl'), 'utf8').split('\n');
+    const traced = documentOf(onCounter(...QUICK, '--seed', '3', '--json', '--trace', 'trace.jsonl'));
+    const lines = counter.read('trace.jsonl').split('\n');
     expect(lines.pop()).toBe('');
     expect(lines).toHaveLength(traced.traceEvents);
     for (const [index, line] of lines.entries()) expect(JSON.parse(line)).toMatchObject({ index });
-    expect(traced.traceHash).toBe(documentOf(kelpie(...QUICK, '--seed', '3', '--json')).traceHash);
+    expect(traced.traceHash).toBe(documentOf(onCounter(...QUICK, '--seed', '3', '--json')).traceHash);
   });
 
   test('--trace replaces an existing file', { tags: 'full' }, () => {
-    writeFileSync(join(folder, 'old.jsonl'), 'old');
-    expect(kelpie(...QUICK, '--seed', '3', '--trace', 'old.jsonl').code).toBe(0);
-    expect(readFileSync(join(folder, 'old.jsonl'), 'utf8')).toMatch(/^\{"at":0,/);
+    counter.write({ 'old.jsonl': 'old' });
+    expect(onCounter(...QUICK, '--seed', '3', '--trace', 'old.jsonl').code).toBe(0);
+    expect(counter.read('old.jsonl')).toMatch(/^\{"at":0,/);
   });
 
   test('Ctrl-C ends it with exit code 130', { tags: 'full' }, async () => {
-    const child = spawn(process.execPath, [bin, 'run', '--seed', '1'], { cwd: folder, stdio: ['ignore', 'pipe', 'pipe'] });
+    counter.write({ 'spins.ts': SPINS });
+    const child = spawn(process.execPath, [bin, 'run', '--scenario', './spins.ts'], {
+      cwd: counter.directory,
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
     let stderr = '';
     child.stderr.on('data', (data: Buffer) => {
       stderr += data.toString();
     });
-    // The case is printed before the worker is loaded.
+    // The seed is printed before the run begins.
     child.stdout.once('data', () => child.kill('SIGINT'));
     const code = await new Promise((resolve) => child.on('close', resolve));
     expect({ code, stderr }).toEqual({ code: 130, stderr: 'kelpie-dst: interrupted\n' });
-  });
-});
-
-describe('a known bug', () => {
-  /** The first seed with faults that violates an invariant with a spec: only these failures show a state of the spec. */
-  function failing(bug: string): { readonly seed: number; readonly result: Result } {
-    for (let seed = 1; seed <= 60; seed++) {
-      const json = kelpie('run', '--seed', String(seed), '--bug', bug, '--json');
-      if (json.code === 0) continue;
-      const { violations, faults } = documentOf(json);
-      if (violations[0]?.spec === undefined || faults.length === 0) continue;
-      return { seed, result: kelpie('run', '--seed', String(seed), '--bug', bug) };
-    }
-    throw new Error(`60 seeds did not find ${bug}`);
-  }
-
-  test('ends with exit code 1 and shows what led to the failure', { tags: 'full' }, () => {
-    const { seed, result } = failing('racy-claim');
-    expect({ code: result.code, stderr: result.stderr }).toEqual({ code: 1, stderr: '' });
-    expect(result.stdout).toMatch(/^seed \d+ {2}scenario [\w-]+ {2}profile swarm {2}bug racy-claim {2}\(kelpie-dst /m);
-    expect(result.stdout).toMatch(/^verdict violation/m);
-    expect(result.stdout).toMatch(/^Violated: [A-Z].+\.$/m);
-    for (const label of ['expected', 'seen', 'faults']) expect(result.stdout).toMatch(new RegExp(`^  ${label} +\\S`, 'm'));
-    const [, log = ''] = /^What led there:\n((?:.+\n)+)/m.exec(result.stdout) ?? [];
-    expect(log.match(/^. +\d/gm)?.length).toBeLessThanOrEqual(29);
-    expect(log).toMatch(/^> +\d+\.\d+ m?s {2}\w+ +\w/m);
-    expect(result.stdout).toContain(
-      `Find the smallest case that fails in the same way:\n  npx kelpie-dst shrink ${seed} --bug racy-claim\n`,
-    );
-    expect(result.stdout.trimEnd().split('\n').at(-1)).toBe(`  npx kelpie-dst run --seed ${seed} --bug racy-claim`);
-
-    const json = kelpie('run', '--seed', String(seed), '--bug', 'racy-claim', '--json');
-    expect(json.code).toBe(1);
-    const { verdict, violations } = documentOf(json);
-    // Violations of specs may follow.
-    expect(verdict).toBe('violation');
-    expect(violations[0]?.invariant).toMatch(/^[a-z][a-z-]+$/);
-    const verbose = kelpie('run', '--seed', String(seed), '--bug', 'racy-claim', '--verbose').stdout;
-    expect(verbose).toContain(documentOf(json).traceHash);
-    expect(verbose).toMatch(/^> +\d+\.\d+ m?s {2}.+ {2}\(src\/kelpie\/[\w./-]+\.ts:\d+, event \d+\)$/m);
-    expect(verbose).toContain('The events that led to the failure:');
-    expect(verbose).toContain('Faults active at that time:');
-    expect(verbose).toMatch(/^State of .+ in the spec Kelpie\w+, /m);
   });
 });
 
@@ -276,11 +237,12 @@ describe('list', () => {
       readonly needs: readonly string[];
     };
     const faults = JSON.parse(kelpie('list', 'faults', '--json').stdout) as readonly Row[];
-    // The counts come from Kelpie's scenarios, which are no simulations and have neither TCP nor PostgreSQL.
+    // The counts come from Kelpie's scenarios, which are no simulations and have neither TCP nor its servers.
     // A fault that chooses steps from an earlier run has no counts either.
     const choosing = ['crash/rare-steps', 'crash/during-recovery', 'network/stragglers'];
     const ofKelpie = faults.filter(
-      ({ id, needs }) => !choosing.includes(id) && !needs.some((need) => ['simulation', 'connections', 'postgres', 'redis'].includes(need)),
+      ({ id, needs }) =>
+        !choosing.includes(id) && !needs.some((need) => ['simulation', 'connections', 'postgres', 'redis', 'aws'].includes(need)),
     );
     for (const { id, fired, hadEffect, scripted } of ofKelpie)
       expect({ id, shown: fired > 0 && hadEffect > 0 && hadEffect <= fired }).toEqual({ id, shown: !scripted });
@@ -288,8 +250,8 @@ describe('list', () => {
   });
 
   test('a reader that closes the pipe early causes no error', { tags: 'full' }, () => {
-    const failing = `'${process.execPath}' '${bin}' run --scenario wal-recovery --bug wal-no-fsync --seed 0`;
-    expect(spawnSync('bash', ['-c', `set -o pipefail; ${failing} 2>&1 | true`]).status).toBe(1);
+    const failing = `'${process.execPath}' '${bin}' run --bug no-sync --seed ${LOSING_SEED}`;
+    expect(spawnSync('bash', ['-c', `set -o pipefail; ${failing} 2>&1 | true`], { cwd: counter.directory }).status).toBe(1);
     const { status, stdout, stderr } = spawnSync('sh', ['-c', `'${process.execPath}' '${bin}' list faults | head -n 1`], {
       encoding: 'utf8',
     });

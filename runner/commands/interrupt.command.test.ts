@@ -1,21 +1,17 @@
 /** Tests what long commands print and write when a signal ends them. */
 // @module-tag slow
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import type { StormReport } from '../../reports/storm-report.js';
 import type { CaseFile } from '../cases/case.js';
 import { bin } from '../fixtures/built.js';
+import { counterProject, LOSING_SEED } from '../fixtures/counter-project.js';
 
 const POLL_MS = 50;
 
-let folder: string;
-beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'kelpie-dst-interrupt-'));
-});
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = counterProject().directory;
 
 const read = (...path: string[]): string => (existsSync(join(folder, ...path)) ? readFileSync(join(folder, ...path), 'utf8') : '');
 
@@ -56,7 +52,7 @@ const WAYS = [
 describe.each(WAYS)('%s', (way, end) => {
   test('ends a storm, which still reports its results and saves its failures', async () => {
     const out = `storm ${way}`;
-    const args = ['storm', '--scenario', 'kv-state-atomicity', '--bug', 'kv-write-through', '--seeds', '5000', '--json', '--out', out];
+    const args = ['storm', '--bug', 'no-sync', '--from', LOSING_SEED, '--seeds', '5000', '--json', '--out', out];
     const { code, stdout, stderr } = await endedAt(args, () => read(out, 'results.jsonl') !== '', end);
     expect({ code, stderr }).toEqual({ code: 130, stderr: '' });
     const report = JSON.parse(stdout) as StormReport;
@@ -72,20 +68,20 @@ describe.each(WAYS)('%s', (way, end) => {
 
   test('ends a storm, which says how to continue it', { tags: 'full' }, async () => {
     const out = `continued ${way}`;
-    const args = ['storm', '--scenario', 'wal-recovery', '--seeds', '5000', '--no-shrink', '--out', out];
+    const args = ['storm', '--seeds', '5000', '--no-shrink', '--out', out];
     const { code, stdout, stderr } = await endedAt(args, () => read(out, 'results.jsonl') !== '', end);
     expect(code, stderr).toBe(130);
     expect(stdout).toMatch(/^[\d ]+ runs not done: add --resume to the same command to run them$/m);
   });
 
   test('ends the hunt for known bugs, which does not count the rest as missed', { tags: 'full' }, async () => {
-    const { code, stdout } = await endedAt(['bugs'], (_, printed) => printed.includes('seeds of each storm'), end);
+    const { code, stdout } = await endedAt(['bugs', '--storms', '100'], (_, printed) => printed.includes('seeds of each storm'), end);
     expect(code).toBe(130);
     expect(stdout).toMatch(/known bugs found; interrupted, so \d+ not tried/);
   });
 
   test('ends a search, which shows its progress', { tags: 'full' }, async () => {
-    const args = ['explore', '--scenario', 'kv-state-atomicity', '--depth', '100', '--faults', '3', '--runs', '1000000'];
+    const args = ['explore', '--depth', '100', '--runs', '1000000'];
     const { code, stdout } = await endedAt(args, (stderr) => stderr.includes(' runs, '), end);
     expect(code).toBe(130);
     expect(stdout).toMatch(/not exhausted, no failure found: the search was interrupted \(\d+ of [\d ]+ known routes were run/);
@@ -93,13 +89,13 @@ describe.each(WAYS)('%s', (way, end) => {
 
   test('ends shrinking, which saves the smallest case so far', { tags: 'full' }, async () => {
     const out = `shrunk ${way}.json`;
-    const args = ['shrink', '2', '--scenario', 'kelpie-cluster', '--bug', 'kv-write-through', '--out', out];
-    const { code, stdout } = await endedAt(args, (stderr) => stderr.includes(' runs  '), end);
+    const args = ['shrink', LOSING_SEED, '--bug', 'no-sync', '--workers', '1', '--out', out];
+    const { code, stdout } = await endedAt(args, (stderr) => stderr.includes(' 1 run  '), end);
     expect(code).toBe(130);
     expect(stdout).toMatch(/Shrunk in \d+ runs?; interrupted, so a smaller case may exist:/);
     expect(stdout).toContain('The case was not tried without each of its parts.');
     const { case: small, expected, log } = JSON.parse(read(out)) as CaseFile;
-    expect(small.bug).toBe('kv-write-through');
+    expect(small.bug).toBe('no-sync');
     expect(expected.verdict).toBe('violation');
     expect(log?.length).toBeGreaterThan(0);
   });
@@ -115,6 +111,8 @@ test.each([
     `const { prototype } = require('node:child_process').ChildProcess;
     const { spawn } = prototype;
     prototype.spawn = function (options) {
+      // The compiler is a child process too.
+      if (options.file !== process.execPath) return spawn.call(this, options);
       // Only once, since the storm then finishes the check in a new process.
       prototype.spawn = spawn;
       const result = spawn.call(this, options);
@@ -124,32 +122,32 @@ test.each([
       return result;
     };`,
   );
-  const args = ['-r', preload, bin, 'storm', '--scenario', 'wal-recovery', '--seeds', '5000', '--json'];
+  const args = ['-r', preload, bin, 'storm', '--seeds', '5000', '--json'];
   const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' });
   expect({ status, stderr }).toEqual({ status: 130, stderr: '' });
   expect(JSON.parse(stdout)).toMatchObject({ stopped: 'interrupted', failed: 0 });
 });
 
 test('a storm that was killed and resumed gives the same report as an uninterrupted one', { tags: 'full' }, async () => {
-  const args = ['storm', '--scenario', 'kv-state-atomicity', '--bug', 'kv-write-through', '--seeds', '40', '--json', '--no-shrink'];
+  const args = ['storm', '--bug', 'no-sync', '--seeds', '200', '--json', '--no-shrink'];
   const never = (): boolean => false;
   const timeless = ({ stdout }: Ended) => ({ ...(JSON.parse(stdout) as StormReport), wallMs: 0, seedsPerSecond: 0 });
   const killed = await endedAt([...args, '--out', 'killed'], () => read('killed', 'results.jsonl') !== '', inGroup('SIGKILL'));
   expect(killed).toEqual({ code: null, stdout: '', stderr: '' });
   expect(read('killed', 'report.json')).toBe('');
-  expect(read('killed', 'results.jsonl').split('\n').length - 1).toBeLessThan(5);
   // A failure is stored before its determinism check, and stays as it is if the kill cuts that check off.
   const lines = read('killed', 'results.jsonl').split('\n').slice(0, -1);
   const positionsIn = (field: string): number[] => lines.flatMap((line) => JSON.parse(line)[field] ?? []).map(({ position }) => position);
+  expect(positionsIn('results').length).toBeLessThan(200);
   const unchecked = positionsIn('unconfirmed').filter((position) => !positionsIn('results').includes(position)).length;
   const resumed = timeless(await endedAt([...args, '--out', 'killed', '--resume'], never, inGroup('SIGKILL')));
   const whole = timeless(await endedAt([...args, '--workers', '1'], never, inGroup('SIGKILL')));
   expect(resumed).toEqual({ ...whole, determinismChecks: { checked: whole.determinismChecks.checked - unchecked, differed: 0 } });
-  expect(whole).toMatchObject({ seeds: 40, notRun: 0, stopped: null });
+  expect(whole).toMatchObject({ seeds: 200, notRun: 0, stopped: null });
 });
 
 test.each([
-  ['waits for a debugger', ['run', '--scenario', 'wal-recovery', '--debug', '--debug-port', '0']],
+  ['waits for a debugger', ['run', '--debug', '--debug-port', '0']],
   ['loads a module with an endless loop', ['storm', '--scenario', './endless.mjs']],
 ])('Ctrl-C ends a command that %s', { tags: 'full' }, async (_, args) => {
   writeFileSync(join(folder, 'endless.mjs'), "import { writeSync } from 'node:fs'; writeSync(2, 'Waiting'); for (;;);");

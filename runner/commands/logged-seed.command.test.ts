@@ -33,6 +33,9 @@ describe('a failure of a storm without --scenario', () => {
 
   test('is the same for replay and shrink', { tags: 'full' }, () => {
     const { seed, traceHash } = group.smallest;
+    expect(kelpie(`run --seed ${seed} --bug kv-write-through`).output).toContain(
+      `\n  npx kelpie-dst shrink ${seed} --bug kv-write-through\n`,
+    );
     expect(documentOf(`replay ${seed} --bug kv-write-through`)).toMatchObject({ outcome: 'reproduced', traceHash, origin: { version } });
     expect(documentOf(`shrink ${seed} --bug kv-write-through --runs 2`)).toMatchObject({
       case: { scenario: group.scenario },
@@ -65,16 +68,6 @@ describe('a failure of a storm without --scenario', () => {
   });
 });
 
-test('a report names shards of different versions', () => {
-  for (const shard of [1, 2]) kelpie(`storm --scenario wal-recovery --seeds 2 --workers 1 --shard ${shard}/2 --out shard-${shard}`);
-  const { origin: _, ...header } = JSON.parse(project.read('shard-2/storm.json'));
-  project.write({ 'shard-2/storm.json': JSON.stringify(header) });
-  expect(kelpie('report shard-1 shard-2')).toMatchObject({
-    code: 0,
-    output: expect.stringContaining("'shard-2' ran with an earlier version of kelpie-dst"),
-  });
-});
-
 test('a fault that neither the scenario of a seed nor the cluster can have runs in another', () => {
   expect(documentOf('run --seed 49 --fault sandbox/boot-fail').scenario).toMatch(/sandbox|snapshot|teleport|aimed/);
 });
@@ -82,11 +75,15 @@ test('a fault that neither the scenario of a seed nor the cluster can have runs 
 test('the examples with a known bug show what the help promises', () => {
   const example = (command: string) =>
     new RegExp(`kelpie-dst (${command} .*--bug racy-claim)`).exec(kelpie(`${command} --help-all`).output)[1];
-  const { code, output } = kelpie(example('run'));
+  const { code, output } = kelpie(`${example('run')} --verbose`);
   expect(code).toBe(1);
   expect(output).toContain('Violated: An actor is active in one place.');
+  expect(output).toMatch(/^> +\d+\.\d+ m?s {2}.+ {2}\(src\/kelpie\/[\w./-]+\.ts:\d+, event \d+\)$/m);
+  expect(output).toMatch(/^State of .+ in the spec Kelpie\w+, /m);
+  const [, story = ''] = /^What led there:\n((?:.+\n)+)/m.exec(output) ?? [];
+  expect(story.match(/^. +\d/gm)?.length).toBeLessThanOrEqual(29);
   const owners = [...output.matchAll(/^> .* (n\d) +takes (\S+) with token (\d+) /gm)];
   expect(new Set(owners.map(([, node]) => node)).size).toBe(2);
   expect(new Set(owners.map(([, , actor]) => actor)).size).toBe(1);
-  expect(kelpie(`${example('shrink')} --runs 1 --workers 1`).code).toBe(1);
+  expect(kelpie(`${example('shrink')} --budget 1ms --workers 1`).code).toBe(1);
 });

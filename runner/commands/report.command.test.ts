@@ -1,5 +1,6 @@
 // @module-tag slow
 import { expect, onTestFinished, test } from 'vitest';
+import { COUNTER_FILES } from '../fixtures/counter-project.js';
 import { UserProject } from '../fixtures/user-project.js';
 
 test('a report of shards is undecided while one is missing', () => {
@@ -53,4 +54,16 @@ test('a report of a killed storm is undecided, and that of a storm whose budget 
   const { code, output } = kelpie('report s1');
   expect(code).toBe(3);
   expect(output).toMatch(/^2 of 2 runs passed, but the storm is incomplete\n.*18 runs not done.*--resume/s);
+});
+
+test('a report names shards of different versions', () => {
+  const project = new UserProject(COUNTER_FILES);
+  onTestFinished(() => project.remove());
+  for (const shard of [1, 2]) project.shell(`kelpie-dst storm --seeds 2 --workers 1 --shard ${shard}/2 --out shard-${shard}`);
+  const { origin: _, ...header } = JSON.parse(project.read('shard-2/storm.json'));
+  project.write({ 'shard-2/storm.json': JSON.stringify(header) });
+  expect(project.shell('kelpie-dst report shard-1 shard-2')).toMatchObject({
+    code: 0,
+    output: expect.stringContaining("'shard-2' ran with an earlier version of kelpie-dst"),
+  });
 });
