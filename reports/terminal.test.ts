@@ -5,8 +5,7 @@ import type { TraceEvent } from '../src/core/trace.js';
 import { json } from './json.js';
 import type { SpecState } from './reporter.js';
 import { fileReport, terminal } from './terminal.js';
-import { meaningOf } from '../src/core/event-descriptions.js';
-import { kelpieEvents } from '../src/kelpie/events/descriptions.js';
+import { type EventDescriptions, meaningOf } from '../src/core/event-descriptions.js';
 
 const drawn: Case = {
   version: 1,
@@ -64,6 +63,9 @@ const passed: Run = {
   },
 };
 
+const descriptions: EventDescriptions = {
+  'claim.commit': { sentence: ({ actor, token }) => `takes ${actor as string} with token ${Number(token)}`, importance: 64 },
+};
 const at = (index: number, node: string, body: ProgramEvent & Readonly<Record<string, unknown>>): TraceEvent => ({
   index,
   at: index * 1_000,
@@ -72,7 +74,7 @@ const at = (index: number, node: string, body: ProgramEvent & Readonly<Record<st
   life: 1,
   cause: index - 1,
   body,
-  meaning: meaningOf(kelpieEvents, body),
+  meaning: meaningOf(descriptions, body),
 });
 const trace = [
   at(0, '', { type: 'phase', phase: 'chaos' }),

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { bin } from '../fixtures/built.js';
+import { counterProject } from '../fixtures/counter-project.js';
 
 let folder: string;
 let environment: NodeJS.ProcessEnv;
@@ -57,7 +58,8 @@ function onSmallDisk(script: string): ReturnType<typeof run> {
   return run('unshare', ['--mount', 'bash', '-c', whole]);
 }
 
-const STORM = '$kelpie storm --scenario wal-recovery --seeds 160 --workers 1 --no-shrink --out found';
+const COUNTER = `--scenario ${counterProject().directory}/kelpie-dst.config.ts`;
+const STORM = `$kelpie storm ${COUNTER} --seeds 600 --workers 1 --no-shrink --out found`;
 
 describe.skipIf(!canMount)('on a small disk', () => {
   test('a storm ends when the disk is full, and goes on with --resume when there is space', { tags: 'full' }, () => {
@@ -66,7 +68,7 @@ describe.skipIf(!canMount)('on a small disk', () => {
     );
     expect(stderr).toMatch(/^kelpie-dst: the storm ends, because its results cannot be written to 'found\/results.jsonl': ENOSPC/m);
     expect(stderr).toContain('Free some space, and add --resume to the same command');
-    expect(stdout).toMatch(/^exit 2\n160 of 160 runs passed, none failed\nexit 0\n$/);
+    expect(stdout).toMatch(/^exit 2\n600 of 600 runs passed, none failed\nexit 0\n$/);
   });
 
   test('results replace a file whole or not at all', { tags: 'full' }, () => {
@@ -74,12 +76,13 @@ describe.skipIf(!canMount)('on a small disk', () => {
       [
         // Room for the storm's files and a copy of its report.
         'mount -o remount,size=768k "$PWD"',
+        // Unlike that of the counter, its report is larger than a page.
         '$kelpie storm --scenario wal-recovery --seeds 2 --workers 1 --out found >/dev/null',
         'cp found/report.json before; echo old >trace',
         // One page stays free.
         'head -c 1m /dev/zero >fill 2>/dev/null; truncate -s -4096 fill',
         '$kelpie report found | grep -c passed; echo "exit ${PIPESTATUS[0]}"; cmp before found/report.json && echo same',
-        '$kelpie run --scenario wal-recovery --seed 3 --trace trace | grep -c "verdict pass"; echo "exit ${PIPESTATUS[0]}"; cat trace; ls',
+        `$kelpie run ${COUNTER} --seed 3 --trace trace | grep -c "verdict pass"; echo "exit \${PIPESTATUS[0]}"; cat trace; ls`,
       ].join('; '),
     );
     expect(stdout).toBe('1\nexit 2\nsame\n1\nexit 2\nold\nbefore\nfill\nfound\ntrace\n');
@@ -105,9 +108,9 @@ describe.skipIf(!canMount)('on a small disk', () => {
   test('a folder that became read-only is named', { tags: 'full' }, () => {
     const { stdout, stderr } = onSmallDisk(
       [
-        '$kelpie storm --scenario wal-recovery --seeds 2 --workers 1 --out found >/dev/null',
+        `$kelpie storm ${COUNTER} --seeds 2 --workers 1 --out found >/dev/null`,
         'mount -o remount,ro "$PWD"',
-        '$kelpie storm --scenario wal-recovery --seeds 2 --workers 1 --out found --resume; echo "exit $?"',
+        `$kelpie storm ${COUNTER} --seeds 2 --workers 1 --out found --resume; echo "exit $?"`,
       ].join('; '),
     );
     expect(stdout).toBe('exit 2\n');

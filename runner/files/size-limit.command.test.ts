@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { fullOnly } from '../../src/fixtures/effort.js';
 import { bin } from '../fixtures/built.js';
+import { counterProject, LOSING_SEED } from '../fixtures/counter-project.js';
 
 let folder: string;
 beforeEach(() => {
@@ -18,13 +19,19 @@ afterEach(() => rmSync(folder, { recursive: true }));
 const limited = (blocks: number | 'unlimited', line: string) =>
   spawnSync('sh', ['-c', `ulimit -f ${blocks}; exec "$0" "$1" ${line}`, process.execPath, bin], { cwd: folder, encoding: 'utf8' });
 
-const FAILING = '--scenario wal-recovery --bug wal-no-fsync';
+const FAILING = `--scenario ${counterProject().directory}/kelpie-dst.config.ts --bug no-sync`;
+/** The first command from a directory stores the compiled counter, which would not fit either. */
+const compileCounter = () => limited('unlimited', `run ${FAILING} --profile none`);
 const REFUSED = { status: 2, stderr: expect.stringMatching(/EFBIG[^]*(?:ulimit -f|--resume)/) as string };
 
 test.each([
-  ['trace', `run ${FAILING} --seed 0 --trace old`],
-  ...fullOnly(['page', `run ${FAILING} --seed 0 --html old`], ['case file', `shrink 0 ${FAILING} --runs 2 --workers 1 --out old`]),
+  ['trace', `run ${FAILING} --seed ${LOSING_SEED} --trace old`],
+  ...fullOnly(
+    ['page', `run ${FAILING} --seed ${LOSING_SEED} --html old`],
+    ['case file', `shrink ${LOSING_SEED} ${FAILING} --runs 2 --workers 1 --out old`],
+  ),
 ])('a %s that does not fit leaves the old file as it was', (_, line) => {
+  compileCounter();
   writeFileSync(join(folder, 'old'), 'before');
   const printed = line.startsWith('run') ? { stdout: expect.stringContaining('Run it again') as string } : {};
   expect(limited(1, line)).toMatchObject({ ...REFUSED, ...printed });
@@ -33,7 +40,8 @@ test.each([
 });
 
 test('a storm keeps only whole results, and can be resumed', { tags: 'full' }, () => {
-  const storm = `storm ${FAILING} --seeds 1 --workers 1 --no-shrink --out found`;
+  compileCounter();
+  const storm = `storm ${FAILING} --from ${LOSING_SEED} --seeds 1 --workers 1 --no-shrink --out found`;
   expect(limited(1, storm)).toMatchObject({ ...REFUSED, stdout: expect.stringContaining('npx kelpie-dst run') as string });
   expect(readFileSync(join(folder, 'found/results.jsonl'), 'utf8')).toBe('');
   expect(limited('unlimited', `${storm} --resume`).status).toBe(1);

@@ -92,19 +92,19 @@ describe.skipIf(!hasChromium)('the page of a failure of Kelpie', { tags: 'full' 
     await page.keyboard.press('ArrowLeft');
     expect(await page.locator('.details h2').innerText()).toBe(`${second} begins to activate agents:g1`);
   });
-
-  test('has no path of this machine, and only its own style and script', () => {
-    const html = project.read('race.html');
-    expect(html).not.toContain(project.directory);
-    expect(html.match(/default-src[^"]*/)?.[0]).toMatch(
-      /^default-src &#39;none&#39;; style-src &#39;sha256-\S+; script-src &#39;sha256-\S+; base-uri &#39;none&#39;; form-action &#39;none&#39;$/,
-    );
-  });
 });
 
 describe.skipIf(!hasChromium)('the page of a lost increment', () => {
   beforeAll(() => {
     expect(kelpie(`replay ${LOSING_SEED} --bug no-sync --html counter.html`).code).toBe(1);
+  });
+
+  test('has no path of this machine, and only its own style and script', () => {
+    const html = project.read('counter.html');
+    expect(html).not.toContain(project.directory);
+    expect(html.match(/default-src[^"]*/)?.[0]).toMatch(
+      /^default-src &#39;none&#39;; style-src &#39;sha256-\S+; script-src &#39;sha256-\S+; base-uri &#39;none&#39;; form-action &#39;none&#39;$/,
+    );
   });
 
   test('follows causes, searches and filters', async () => {

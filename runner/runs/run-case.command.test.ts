@@ -7,6 +7,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { fullOnly } from '../../src/fixtures/effort.js';
 import { draw } from '../cases/draw.js';
 import { catalogue } from '../fixtures/hostile-catalogue.js';
 import type { RunCaseOptions } from './run-case.js';
@@ -26,15 +27,18 @@ const runOf = (id: string, options: RunCaseOptions = {}) => runCase(caseOf(id), 
 describe('a worker that draws its case', () => {
   const askedFor = (id: string) => ({ project: { named: [id], modules: [] }, seed: 3, options: {} });
 
-  test.each(['wal-recovery', 'kelpie-cluster'])('reports it first, and gives the run of %s that any worker gives', async (id) => {
-    const drawn: unknown[] = [];
-    const outcome = await drawAndRun(askedFor(id), {}, (run) => void drawn.push(run));
-    if (outcome === undefined) throw new Error('no case was drawn');
-    // The run replaces a fault that chooses steps with those that it has placed.
-    expect(drawn).toEqual([{ ...outcome.run.case, faults: expect.any(Array) }]);
-    expect(Object.values(outcome.run.spec).some(({ steps }) => steps > 0)).toBe(true);
-    expect(outcome.run).toEqual((await runCase(outcome.run.case, builtIn)).run);
-  });
+  test.each(['wal-recovery', ...fullOnly('kelpie-cluster')])(
+    'reports it first, and gives the run of %s that any worker gives',
+    async (id) => {
+      const drawn: unknown[] = [];
+      const outcome = await drawAndRun(askedFor(id), {}, (run) => void drawn.push(run));
+      if (outcome === undefined) throw new Error('no case was drawn');
+      // The run replaces a fault that chooses steps with those that it has placed.
+      expect(drawn).toEqual([{ ...outcome.run.case, faults: expect.any(Array) }]);
+      expect(Object.values(outcome.run.spec).some(({ steps }) => steps > 0)).toBe(true);
+      expect(outcome.run).toEqual((await runCase(outcome.run.case, builtIn)).run);
+    },
+  );
 
   test('has no outcome for a scenario that does not exist', async () => {
     expect(await drawAndRun(askedFor('absent'), {}, () => expect.unreachable())).toBeUndefined();
