@@ -154,6 +154,10 @@ test.each([
   [['cas.edn'], /--model is missing, and the check depends on it; choose one of register, cas/],
   [['cas.edn', '--model', 'cass'], /cass.*cas/],
   [['cas.edn', '--model', 'cas', '--steps', '0'], /--steps.*1/],
+  [['cas.edn', '--model', 'cas', '--consistency', 'serializable'], /--consistency is for transactions/],
+  [['cas.edn', '--model', 'lock', '--lease-ms', '1000'], /--time-unit is missing/],
+  [['cas.edn', '--model', 'rate-limit', '--limit', '5'], /needs --limit and --window-ms/],
+  [['cas.edn', '--model', 'mutex', '--permits', '2'], /--permits is for --model lock/],
   [['nowhere.edn', '--model', 'cas'], /nowhere\.edn cannot be read: .*name the file of a history/],
 ])('check-history %j', async (args, message) => expect(await rejectionOf('check-history', ...args)).toMatch(message));
 

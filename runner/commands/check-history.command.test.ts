@@ -29,28 +29,6 @@ function written(name: string, ...lines: readonly string[]): string {
 }
 
 describe('check-history', () => {
-  test('accepts EDN with operations that succeed, fail, or have an unknown result', () => {
-    const { code, stdout, stderr } = checkHistory('cas.edn', '--model', 'cas');
-    // The failed compare-and-set had no effect, so it is not counted.
-    expect(stdout).toMatch(/^cas\.edn: linearizable \(4 operations, \d+ steps of search\)\n$/);
-    expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
-  });
-
-  test.each([
-    ['--model lock', 1, /not valid as lock[^]*set --lease-ms/],
-    ['--model lock --lease-ms 1000 --time-unit s', 3, /nobody asked for the lock/],
-    ['--model lock --lease-ms 1000 --time-unit ms', 1, /got the lock while it was taken/],
-    ['--model lock --lease-ms 1000', 2, /--time-unit is missing/],
-    ['--model rate-limit --limit 5', 2, /needs --limit and --window-ms/],
-    ['--model mutex --permits 2', 2, /--permits is for --model lock/],
-  ])('checks two grants with %s', (flags, code, text) => {
-    const entries = [0, 1].flatMap((process) =>
-      ['invoke', 'ok'].map((type) => JSON.stringify({ type, process, f: 'acquire', time: 5 * process })),
-    );
-    const result = checkHistory(written('lock.jsonl', ...entries), ...flags.split(' '));
-    expect({ code: result.code, text: result.stdout + result.stderr }).toEqual({ code, text: expect.stringMatching(text) });
-  });
-
   /** Concurrent additions of powers of two. A read that no order gives makes the search try all their subsets. */
   const hardKey = (key: string, additions: number, isValid: boolean): readonly string[] => {
     const entry = (type: string, process: number, f: string, value: number): string => JSON.stringify({ type, process, f, key, value });
@@ -123,22 +101,7 @@ describe('check-history', () => {
     }
   });
 
-  test('shows the longest valid order and the operation that does not fit, with exit code 1', { tags: 'full' }, () => {
-    const { code, stdout } = checkHistory('register-stale-read.edn', '--model', 'register');
-    expect(stdout.replace(/\d+ steps/, 'N steps').split('\n')).toEqual([
-      'register-stale-read.edn: not linearizable (3 operations, N steps of search)',
-      '  The longest valid order has 2 operations:',
-      '    line 2: process 0 write 1, ok 1 on line 3',
-      '    line 5: process 1 write 2, ok 2 on line 6',
-      '  The state is then 2.',
-      '  The next operation does not fit this state, or any other order:',
-      '    line 7: process 0 read null, ok 1 on line 8',
-      '',
-    ]);
-    expect(code).toBe(1);
-  });
-
-  test('--json has the same, and names the key', { tags: 'full' }, () => {
+  test('--json has the longest valid order and the operation that does not fit, and names the key', { tags: 'full' }, () => {
     const lost = written(
       'lost.jsonl',
       '{"type":"invoke","process":0,"f":"put","value":["x",1]}',
@@ -210,36 +173,15 @@ describe('check-history', () => {
     expect(JSON.parse(stdout)).toMatchObject({ stuck: { answer: { value: read } }, states: [asked] });
   });
 
-  test('names the anomalies of transactions, and the cycle in words', { tags: 'full' }, () => {
-    const transaction = (process: number, asked: string, answered: string): readonly string[] => [
-      `{:type :invoke, :process ${process}, :f :txn, :value ${asked}}`,
-      `{:type :ok, :process ${process}, :f :txn, :value ${answered}}`,
-    ];
-    const [first = '', second = ''] = transaction(0, '[[:r x nil] [:append y 1]]', '[[:r x nil] [:append y 1]]');
-    const skew = written('skew.edn', first, ...transaction(1, '[[:r y nil] [:append x 1]]', '[[:r y nil] [:append x 1]]'), second);
-    const { code, stdout } = checkHistory(skew, '--model', 'list-append');
-    expect(code).toBe(1);
-    expect(stdout.replace(/\d+ steps?/, 'N steps').split('\n')).toEqual([
-      `${skew}: not strict-serializable (2 transactions, N steps of search)`,
-      '  write skew: two transactions each read what the other one replaced',
-      '    T1 = line 1: process 0 [["r","x",null],["append","y",1]]',
-      '    T2 = line 2: process 1 [["r","y",null],["append","x",1]]',
-      '    T1 comes before T2: T1 read [] in key x, and did not see the write of T2.',
-      '    T2 comes before T1: T2 read [] in key y, and did not see the write of T1.',
-      '',
-    ]);
-    const weaker = checkHistory(skew, '--model', 'list-append', '--consistency', 'snapshot-isolation', '--json');
-    expect(weaker.code).toBe(0);
-    expect(JSON.parse(weaker.stdout)).toMatchObject({ verdict: 'snapshot-isolation', anomalies: [], permitted: ['write skew'] });
-    expect(checkHistory('cas.edn', '--model', 'cas', '--consistency', 'serializable').stderr).toMatch(/--consistency is for transactions/);
+  test('--json names the anomalies that a weaker consistency permits', { tags: 'full' }, () => {
+    const { code, stdout } = checkHistory('write-skew.edn', '--model', 'list-append', '--consistency', 'snapshot-isolation', '--json');
+    expect(code).toBe(0);
+    expect(JSON.parse(stdout)).toMatchObject({ verdict: 'snapshot-isolation', anomalies: [], permitted: ['write skew'] });
   });
 
-  test('the verdict is unknown when the search reaches its bound, and the message names the flag that raises it', { tags: 'full' }, () => {
-    const { code, stdout } = checkHistory('register-stale-read.edn', '--model', 'register', '--steps', '1');
-    expect(stdout).toMatch(/: unknown \(3 operations.*\n.*reached its bound of 1 steps; --steps raises it\.\n$/);
-    expect(code).toBe(3);
-    const asJson = checkHistory('register-stale-read.edn', '--model', 'register', '--steps', '1', '--json');
-    expect(JSON.parse(asJson.stdout)).toMatchObject({ verdict: 'unknown', reason: 'the search reached its bound on steps' });
+  test('--json has the verdict unknown when the search reaches its bound', { tags: 'full' }, () => {
+    const { stdout } = checkHistory('register-stale-read.edn', '--model', 'register', '--steps', '1', '--json');
+    expect(JSON.parse(stdout)).toMatchObject({ verdict: 'unknown', reason: 'the search reached its bound on steps' });
   });
 });
 

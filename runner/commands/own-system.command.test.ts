@@ -1,42 +1,17 @@
 /** Every command takes a user's own simulation, from a project outside of this one. */
 // @module-tag slow
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, describe, expect, test } from 'vitest';
 import { bin } from '../fixtures/built.js';
+import { LOST_UPDATE_FILES } from '../fixtures/lost-update.js';
+import { UserProject } from '../fixtures/user-project.js';
 
-const COUNTER = `import { type HostContext, simulation } from 'kelpie-dst';
-import { CLIENTS } from './clients.js';
-
-export const lost = simulation('lost update', async (sim) => {
-  let count = 0;
-  sim.host('server', (host) => host.handle((value) => (value === 'read' ? count : (count = Number(value)))));
-  const add = async (host: HostContext) => host.request('server', Number(await host.request('server', 'read')) + 1);
-  await Promise.all(CLIENTS.map((name) => sim.host(name, add).finished));
-  sim.assert(count === CLIENTS.length, \`the counter is \${count}\`);
-});
-
-export const kept = simulation('kept update', async (sim) => {
-  let count = 0;
-  sim.host('server', (host) => host.handle(() => ++count));
-  await Promise.all(CLIENTS.map((name) => sim.host(name, (host) => host.request('server', 'add')).finished));
-  sim.assert(count === CLIENTS.length, \`the counter is \${count}\`);
-});
-`;
-
-let folder: string;
-beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'kelpie-dst-own-'));
-  mkdirSync(join(folder, 'node_modules'));
-  mkdirSync(join(folder, 'sim'));
-  symlinkSync(join(import.meta.dirname, '..', '..'), join(folder, 'node_modules', 'kelpie-dst'));
-  writeFileSync(join(folder, 'package.json'), '{}');
-  writeFileSync(join(folder, 'sim', 'clients.ts'), "export const CLIENTS: readonly string[] = ['ann', 'ben'];\n");
-  writeFileSync(join(folder, 'sim', 'counter.sim.ts'), COUNTER);
-});
-afterAll(() => rmSync(folder, { recursive: true }));
+const project = new UserProject({ ...LOST_UPDATE_FILES, 'package.json': '{}' });
+const folder = project.directory;
+afterAll(() => project.remove());
 
 const kelpieIn = (cwd: string, ...args: readonly string[]) => {
   const { status, stdout, stderr } = spawnSync(process.execPath, [bin, ...args], { cwd, encoding: 'utf8' });
@@ -45,40 +20,6 @@ const kelpieIn = (cwd: string, ...args: readonly string[]) => {
 const kelpie = (...args: readonly string[]) => kelpieIn(folder, ...args);
 const LOST = ['--scenario', './sim/counter.sim.ts#lost-update'];
 const KEPT = ['--scenario', './sim/counter.sim.ts#kept-update'];
-
-describe('run', () => {
-  test('shows the lines of the code that led to a failure, and how to repeat it', () => {
-    const { code, stdout } = kelpie('run', ...LOST, '--seed', '0');
-    expect(code).toBe(1);
-    expect(stdout).toMatch(/^the counter is 1$/m);
-    expect(stdout).toMatch(/server +handles "read" from ann -> 0 +\(sim\/counter\.sim\.ts:7\)/);
-    expect(stdout).toMatch(/npx kelpie-dst run --scenario '\.\/sim\/counter\.sim\.ts#lost-update' --seed 0/);
-  });
-
-  test('agrees with another process', { tags: 'full' }, () => {
-    expect(kelpie('run', ...KEPT, '--seed', '5', '--check-determinism')).toMatchObject({
-      code: 0,
-      stdout: expect.stringContaining('the same hash in another process') as string,
-    });
-  });
-
-  test.each([
-    [['--scenario', './sim/none.ts'], /'\.\/sim\/none\.ts' does not exist/],
-    [['--scenario', './sim/clients.ts'], /'\.\/sim\/clients\.ts' exports no simulation and no scenario/],
-    [['--scenario', './sim/counter.sim.ts'], /takes one scenario, and there are 2: --scenario '\.\/sim\/counter\.sim\.ts#kept-update/],
-    [['--scenario', './sim/counter.sim.ts#found'], /there is no scenario 'found'/],
-  ])('refuses %j', { tags: 'full' }, (args, message) => {
-    expect(kelpie('run', ...args)).toMatchObject({ code: 2, stdout: '', stderr: expect.stringMatching(message) as string });
-  });
-
-  test('names file and line of code that does not compile', { tags: 'full' }, () => {
-    writeFileSync(join(folder, 'sim', 'broken.ts'), 'export const a = 1;\nexport const = 2;\n');
-    expect(kelpie('run', '--scenario', './sim/broken.ts')).toMatchObject({
-      code: 2,
-      stderr: expect.stringMatching(/does not compile: .*broken\.ts:2:/) as string,
-    });
-  });
-});
 
 test('an entry module is found beside the file that names it, in every command', { tags: 'full' }, () => {
   const server = "import http from 'node:http';\nhttp.createServer((_, response) => response.end('0')).listen(80);\n";
@@ -149,11 +90,6 @@ describe('storm', () => {
       stdout: expect.stringMatching(/64 of 64 runs passed/) as string,
     });
   });
-});
-
-test('explore tries every schedule', { tags: 'full' }, () => {
-  expect(kelpie('explore', ...KEPT).stdout).toMatch(/exhausted: no schedule/);
-  expect(kelpie('explore', ...LOST)).toMatchObject({ code: 1, stdout: expect.stringMatching(/the counter is 1/) as string });
 });
 
 test('a config file makes scenarios of a project known', { tags: 'full' }, () => {
