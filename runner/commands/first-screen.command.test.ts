@@ -13,7 +13,11 @@ const simulationOf = (options: string, body: string): string =>
 const project = new UserProject({
   'kelpie-dst.config.js': 'export default {};',
   'noisy.sim.js': simulationOf('{}', NOISY),
-  'polls.sim.js': simulationOf('{ timeoutMs: 10_000 }', "async (sim) => { while (!fs.existsSync('ready')) await sim.sleep(1); }"),
+  // A report names a call from 5,000 repetitions on.
+  'polls.sim.js': simulationOf(
+    '{ timeoutMs: 300 }',
+    "async (sim) => { for (let nth = 1; !fs.existsSync('ready'); nth++) if (nth % 10 === 0) await sim.sleep(1); }",
+  ),
   'spins.sim.js': simulationOf(
     "{ faults: ['disk/short-write'] }",
     `async (sim) => { for (let round = 0, file = fs.openSync('notes', 'a'); round < 500; round++, await sim.sleep(10))

@@ -25,13 +25,14 @@ function passingHashes(node: string, args: readonly string[], env = {}): readonl
   return lines;
 }
 
-const KELPIE = ['.ci/hashes.js', '1', '20'];
+const SEEDS = scaled(20);
+const KELPIE = ['.ci/hashes.js', '1', String(SEEDS)];
 const PACKAGES = ['.ci/package-hashes.js', '1'];
 let known: readonly string[] | undefined;
 const hashesHere = () => (known ??= passingHashes(process.execPath, [...KELPIE, 'auto']));
 
 test('a process that drains microtasks in the other way has the same hashes', () => {
-  expect(hashesHere()).toHaveLength(20);
+  expect(hashesHere()).toHaveLength(SEEDS);
   expect(passingHashes(process.execPath, [...KELPIE, 'fallback'])).toEqual(hashesHere());
 });
 

@@ -1,6 +1,6 @@
 /** `replay` after an edit that leaves the bug in, and after its fix. */
 // @module-tag slow
-import { afterAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { UserProject } from '../../fixtures/user-project.js';
 
 const project = new UserProject({
@@ -59,17 +59,25 @@ function replay(variables: string, path: string) {
 const kept = (variables: string, name: string, path: string) => project.shell(`${variables} node kept.js ${name} ${path}`);
 
 describe('a simulation', () => {
-  test('fails on a nearby schedule after its timing has shifted', () => {
+  beforeAll(() => {
     project.shell('kelpie-dst storm --scenario ./timing.sim.js --seeds 100 --fail-fast --workers 1 --no-shrink --out timing');
+    project.shell('cp timing/failures/01-*.json kept.json');
+  });
+
+  test('fails on a nearby schedule after its timing has shifted, and is gone after its fix', () => {
     const shifted = replay('SHIFT=1', 'timing/failures/01-*.json');
     expect(shifted).toMatchObject({ code: 1, outcome: 'drifted', runs: expect.any(Number) });
     expect(project.shell(`SHIFT=1 ${shifted.reproduce}`).output).toMatch(/^reproduced: /m);
-    expect(replay('SHIFT=1 WORDS=collision', 'timing/failures/01-*.json')).toMatchObject({ code: 1, outcome: 'changed' });
     expect(replay('SHIFT=1 FIXED=1', 'timing/failures/01-*.json')).toMatchObject({ code: 0, outcome: 'gone', runs: 200 });
-
-    project.shell('cp timing/failures/01-*.json kept.json');
     expect(kept('SHIFT=1', 'timing', 'kept.json')).toMatchObject({ code: 1, output: expect.stringContaining('on a nearby schedule') });
+  });
+
+  test('still fails on a nearby schedule after its message has changed', { tags: 'full' }, () => {
+    expect(replay('SHIFT=1 WORDS=collision', 'timing/failures/01-*.json')).toMatchObject({ code: 1, outcome: 'changed' });
     expect(kept('SHIFT=1 WORDS=collision', 'timing', 'kept.json')).toMatchObject({ code: 1, output: expect.stringContaining('collision') });
+  });
+
+  test('passes as a kept case after its fix', { tags: 'full' }, () => {
     expect(kept('SHIFT=1 FIXED=1', 'timing', 'kept.json').code).toBe(0);
   });
 
@@ -85,7 +93,7 @@ describe('a simulation', () => {
   });
 });
 
-test('a finding of races is searched again after a key was renamed', () => {
+test('a finding of races is searched again after a key was renamed', { tags: 'full' }, () => {
   project.shell('kelpie-dst races ./likes.races.js --workers 1 --triples 0 --fail-fast --out found');
   const saved = 'found/likes-lost-update-like.json';
   expect(replay('KEY=hearts', saved)).toMatchObject({ code: 1, outcome: 'drifted', runs: expect.any(Number) });

@@ -2,7 +2,7 @@
 // @module-tag slow
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { catalogue } from '../../../scenarios/kelpie-catalogue.js';
 import { UserProject } from '../../fixtures/user-project.js';
 
@@ -68,26 +68,36 @@ function checkReport(run: string, variables = '') {
   return report;
 }
 
-test("the report of a workload describes a smaller run, and keeps the seed's verdict and hash", () => {
-  const run = failingSeed('kelpie-dst storm --scenario ./store.sim.js --seeds 40');
-  const { smaller, traceHash, violations } = checkReport(run);
-  expect(json(`${run} --no-explain`)).toMatchObject({ traceHash, violations });
-  expect(smaller.to.operations).toBeLessThan(smaller.from.operations / 4);
-  expect(smaller.explained.neededFaults.labels).toHaveLength(smaller.to.faults);
+describe('the report of a workload', () => {
+  let run: string;
+  let report;
+  beforeAll(() => {
+    run = failingSeed('kelpie-dst storm --scenario ./store.sim.js --seeds 40');
+    report = checkReport(run);
+  });
 
-  const { output } = project.shell(`${run} --html page.html`);
-  const [, event, command] = /--debug --at (\d+) to the next command[^]*?\n {2}(npx .*)/.exec(output);
-  expect(output).toContain('Below is a smaller run');
-  expect(command).toBe(smaller.reproduce);
-  expect(smaller.explained.story.lines.map(({ index }) => Math.round(index))).toContain(Number(event));
-  expect(json('kelpie-dst replay page.html').traceHash).toBe(smaller.traceHash);
-});
+  test("describes a smaller run, and keeps the seed's verdict and hash", () => {
+    const { smaller, traceHash, violations } = report;
+    expect(json(`${run} --no-explain`)).toMatchObject({ traceHash, violations });
+    expect(smaller.to.operations).toBeLessThan(smaller.from.operations / 4);
+    expect(smaller.explained.neededFaults.labels).toHaveLength(smaller.to.faults);
+  });
 
-test("if the smaller case cannot be saved, the report describes the seed's own run", { tags: 'full' }, () => {
-  const run = failingSeed('kelpie-dst storm --scenario ./store.sim.js --seeds 40');
-  const { code, output } = project.shell(`rm -rf .kelpie-dst; touch .kelpie-dst; ${run} 2>&1; code=$?; rm .kelpie-dst; exit $code`);
-  expect([code, output]).toEqual([1, expect.stringMatching(/could not be saved[^]*What led there/)]);
-  expect(output).not.toContain('Below is a smaller run');
+  test('has the same smaller run in its text and on its page', { tags: 'full' }, () => {
+    const { smaller } = report;
+    const { output } = project.shell(`${run} --html page.html`);
+    const [, event, command] = /--debug --at (\d+) to the next command[^]*?\n {2}(npx .*)/.exec(output);
+    expect(output).toContain('Below is a smaller run');
+    expect(command).toBe(smaller.reproduce);
+    expect(smaller.explained.story.lines.map(({ index }) => Math.round(index))).toContain(Number(event));
+    expect(json('kelpie-dst replay page.html').traceHash).toBe(smaller.traceHash);
+  });
+
+  test("describes the seed's own run if the smaller case cannot be saved", { tags: 'full' }, () => {
+    const { code, output } = project.shell(`rm -rf .kelpie-dst; touch .kelpie-dst; ${run} 2>&1; code=$?; rm .kelpie-dst; exit $code`);
+    expect([code, output]).toEqual([1, expect.stringMatching(/could not be saved[^]*What led there/)]);
+    expect(output).not.toContain('Below is a smaller run');
+  });
 });
 
 test.each(catalogue.bugs.map(({ id, scenarios }) => [id, scenarios ?? []] as const))(

@@ -104,7 +104,7 @@ describe.skipIf(REAL === undefined)('with a real PostgreSQL', () => {
     expect(misnamed).toEqual({ code: 2, output: expect.stringContaining('nothing was changed') });
   });
 
-  test("a fetch handler runs in the simulator with its session's role, settings, rows and date", async () => {
+  test("a fetch handler runs in the simulator with its session's role, settings, rows and date", { tags: 'full' }, async () => {
     await run(REAL, `create role ${NAME} login password 'madeUp'`);
     await run(REAL, `create database ${NAME}_own`);
     await run(
@@ -179,7 +179,7 @@ describe.skipIf(REAL === undefined)('with a real PostgreSQL', () => {
     expect(record('node overlap.js').output).toMatch(/undisturbed[^]*POST \/inner: its connection was busy/);
   });
 
-  test('refuses a large database and a suite without requests, and does without pg_dump', () => {
+  test('refuses a large database and a suite without requests, and does without pg_dump', { tags: 'full' }, () => {
     const { project, record } = projectOf({ 'server.races.js': 'mine', 'schema.sql': TABLES });
     expect(record('node suite.js 20001')).toEqual({ code: 2, output: expect.stringContaining('has more than 20000 rows') });
     expect(record('exit 3')).toEqual({ code: 2, output: expect.stringContaining('ended with 3, and sent no request') });
