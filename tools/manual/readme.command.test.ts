@@ -101,6 +101,7 @@ function take(step: Step, cwd: string, flags: readonly string[] = []): void {
 
 /** CI does not run the commands of these pages. */
 const FULL_ONLY = [
+  'docs/kelpie/storm.md',
   'docs/kelpie/testing-actors.md',
   'docs/races/findings.md',
   'docs/races/production-trials.md',
@@ -108,6 +109,8 @@ const FULL_ONLY = [
   'docs/simulations/assertions.md',
   'docs/simulations/crashes.md',
   'docs/simulations/generated-calls.md',
+  'docs/simulations/upgrades.md',
+  'docs/simulations/workloads.md',
   'docs/stores/foundationdb.md',
   'docs/stores/mongodb.md',
   'docs/stores/mysql.md',
