@@ -89,7 +89,7 @@ function inWords({ title, checked, notes, stepsMax }: Report): string {
   if (result.verdict === 'yes') return heading;
   const where = result.part === '' ? '' : ` of ${printable(result.part)}`;
   if (result.verdict === 'unknown') {
-    return `${heading}  The search for an order of the operations${where} reached its bound of ${stepsMax} steps; --steps raises it.\n`;
+    return `${heading}  The search for an order of the operations${where} reached its bound of ${stepsMax} ${stepsMax === 1 ? 'step' : 'steps'}; --steps raises it.\n`;
   }
   const { prefix, stuck, states } = result;
   const tail = prefix.slice(-TAIL_SHOWN);

@@ -82,12 +82,13 @@ export async function writeReport(out: string, report: RacesReport): Promise<voi
   try {
     await writeResult(json, 'report', racesJson(report));
     await writeResult(junit, 'report', racesJunit(maskedData(report)));
-    // The index of an earlier search must not stand for this one either.
-    if (!isForeign(index)) await rm(index, { force: true });
   } catch (error) {
     // An earlier pass must not stand for this search.
     await Promise.allSettled([rm(json), rm(junit)]);
     throw error;
+  } finally {
+    // Nor must the index of an earlier search.
+    if (!isForeign(index)) await rm(index, { force: true });
   }
 }
 
