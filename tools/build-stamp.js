@@ -9,7 +9,7 @@ const SOURCE_LIST = 'build-sources.json';
 const NOT_IN_COMMANDS = /^bench\b|[/\\]fixtures[/\\]|\.md$/;
 const SOURCES = ['src', 'faults', 'scenarios', 'invariants', 'specs', 'runner', 'reports', 'tools', 'bench'];
 const SETTINGS = /^(?:package(?:-lock)?|tsconfig.*)\.json$/;
-const NOT_BUILT = /\.test(?:-d)?\.ts$/;
+const NOT_BUILT = /\.test(?:-d)?\.ts$|[/\\]transcripts[/\\]/;
 
 const filesIn = (root, directory) =>
   readdirSync(join(root, directory), { recursive: true })

@@ -29,6 +29,7 @@ function startCommand(root: string) {
 test.each([
   ['src/a.ts', 'old', true],
   ['src/a.test.ts', 'new', true],
+  ['src/transcripts/a.txt', 'new', true],
   ['README.md', 'new', true],
   ['src/a.ts', 'new', false],
   ['reports/page/style.css', 'new', false],
