@@ -91,6 +91,18 @@ describe('a defined actor', () => {
     await expect(outcomeOfCode(code)).rejects.toThrow(`has no option '${name}'`);
   });
 
+  test('gives up a call at the deadline that its options name', async () => {
+    const copyWithin = (deadlineMicros) =>
+      outcomeOfCode((ctx) =>
+        ctx
+          .actor(Cart, 'a')
+          .copyFrom('b', { deadlineMicros })
+          .catch(({ code }) => code),
+      );
+    expect(await copyWithin(5_000_000)).toBe('cart:a has 0');
+    expect(await copyWithin(1)).toMatch(/^timeout/);
+  });
+
   test('takes null where its schema does', async () => {
     expect(await withCarts((cart) => cart('a').echo(null))).toEqual([null]);
   });
