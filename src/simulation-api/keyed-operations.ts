@@ -2,10 +2,9 @@
  * A history records an operation on a key as Jepsen does, such as `read ["x",null] = ["x",11]`. That text is part of trace hashes and
  * signatures, so reports get a second one: `read x -> 11`.
  */
+import { isPair } from '../checkers/histories/independent-keys.js';
 import { plainName } from '../checkers/histories/key-names.js';
 import { type Json, sameValue, valueText } from '../checkers/linearizability/value-text.js';
-
-const isPair = (value: Json): value is readonly [Json, Json] => Array.isArray(value) && value.length === 2;
 
 /**
  * Undefined unless the input is a pair of a key and a value.

@@ -18,7 +18,7 @@ const WITHOUT_INPUT: ReadonlySet<string> = new Set([
   'dec',
 ]);
 
-const isPair = (value: Json): value is readonly [Json, Json] => Array.isArray(value) && value.length === 2;
+export const isPair = (value: Json): value is readonly [Json, Json] => Array.isArray(value) && value.length === 2;
 
 /**
  * Whether every value has a key in front. Reads show it, because they have no input of their own: `[x nil]`. Without reads, a value of
