@@ -1,4 +1,5 @@
 /** Every invariant accepts its good examples, explains its bad ones, and keeps no state between runs. */
+import { hash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { faults } from '../faults/index.js';
 import { find } from '../runner/cases/catalogue.js';
@@ -154,6 +155,12 @@ function hasCompared(invariant: Invariant, lines: readonly Line[]): boolean {
 
 it('every invariant has examples', () => {
   expect(Object.keys(EXAMPLES).sort()).toEqual(invariants.map(({ id }) => id).sort());
+});
+
+// The first that an event violates gives the failure its id, which users store in `accept`.
+it('the invariants of 0.11.0 keep their order, and new ones follow them', () => {
+  const released = catalogue.slice(0, 109).map(({ id }) => id);
+  expect(hash('sha256', released.join()).slice(0, 16)).toBe('d9dd74c6859db0a0');
 });
 
 it('every row of a table rejects an example', () => {
