@@ -149,6 +149,26 @@ describe('an operation that can only fail again', { tags: 'slow' }, () => {
     expect(result).toEqual([expect.stringMatching(/behind the unfinished work with request key: .*down/), 'ok']);
   });
 
+  test('stays dropped if it has given way in a cycle before any effect', async () => {
+    const bothRun = Promise.withResolvers();
+    const { result } = await bank({
+      operations: { work: (ctx, other) => bothRun.promise.then(() => pay(ctx, other, 1)) },
+      async script({ call, stalled, sleep, until, eventLog, balances }) {
+        const calls = [call('ann', 'work', 'ben', KEY), call('ben', 'work', 'ann', { requestId: 'other' })];
+        await sleep(SECOND);
+        bothRun.resolve();
+        await until(() => eventsOf(eventLog, 'operation.interrupt').length > 0);
+        const [{ body }] = eventsOf(eventLog, 'operation.interrupt');
+        await stalled.drop(body);
+        await Promise.all(calls);
+        const [dropped, other] = body.actor === 'lab:ann' ? ['ann', 'ben'] : ['ben', 'ann'];
+        const repeat = await call(dropped, 'work', other, { requestId: body.request });
+        return [repeat.error?.message, await balances(dropped, other)];
+      },
+    });
+    expect(result).toEqual([expect.stringContaining('dropped'), [1, 0]]);
+  });
+
   test.each(['ends', 'is dropped'])('is listed while it is retried, until it %s', async (end) => {
     let isDown = true;
     const work = (ctx) => pay(ctx, 'ann', -30).then(() => ctx.record('charge', () => (isDown ? Promise.reject(new Error('down')) : 1)));
