@@ -268,10 +268,12 @@ export class Happenings {
       return void this.#add(event, 'access', { peer, statement: requestText(event), result: observed.result });
     const asked = isHttp ? this.trace[observed.partner ?? -1] : this.unanswered.get(`${peer} ${textOf(event, 'request')}`);
     const request = requestText(event);
+    // The sender has its response from another copy, has given up, or has died.
+    const unawaited = !isHttp && asked === undefined ? 'no longer awaited' : undefined;
     const handled = this.#add(event, 'request', {
       words: `handles ${request} from ${peer}`,
       request,
-      result: observed?.result === undefined ? undefined : shownText(observed.result),
+      result: observed?.result === undefined ? unawaited : shownText(observed.result),
       peer,
       source: asked === undefined ? undefined : sourceOf(asked),
       within: this.at(asked?.within),

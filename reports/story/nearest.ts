@@ -19,7 +19,7 @@ const faultsOf = (some: readonly Interference[]): string => [...new Set(some.map
 export class Nearest {
   readonly causes: Happening[] = [];
   readonly #trace: readonly TraceEvent[];
-  readonly #held = new Map<TraceEvent, string>();
+  readonly #held = new Map<TraceEvent, readonly string[]>();
 
   constructor(happenings: Happenings, failure: Happening | undefined) {
     this.#trace = happenings.trace;
@@ -53,7 +53,7 @@ export class Nearest {
     }
   }
 
-  /** What has held a message, made a timer late or early, or failed an operation of a device. */
+  /** What has held or duplicated a message, made a timer late or early, or failed an operation of a device. */
   notesOf({ event, note, host }: Happening): readonly string[] {
     if (note?.lateMicros !== undefined) {
       const faults = faultsOf(this.#between(0, event.index + 1).filter(({ seam, node }) => seam === 'timer' && node === host));
@@ -61,7 +61,7 @@ export class Nearest {
     }
     if (note !== undefined) return [];
     const held = this.#held.get(event);
-    if (held !== undefined) return [held];
+    if (held !== undefined) return held;
     const [operation, outcome] = [fieldOf(event, 'operation'), fieldOf(event, 'outcome')];
     if (outcome === undefined || outcome === 'ok' || outcome === 'committed') return [];
     const before = this.#trace.findLast((one) => one.index < event.index && one.node === host && fieldOf(one, 'operation') === operation);
@@ -74,11 +74,17 @@ export class Nearest {
   #noteDelay(send: TraceEvent, arrival: TraceEvent): boolean {
     const isOnItsWay = ({ seam, node, to, verdict }: Interference): boolean =>
       seam === 'packet' && node === send.node && to === arrival.node && HOLDS.has(verdict);
-    const faults = faultsOf(this.#between(send.index, arrival.index).filter(isOnItsWay));
+    const met = this.#between(send.index, arrival.index)
+      .filter(isOnItsWay)
+      .filter(({ datagram }) => datagram === undefined || datagram === fieldOf(send, 'message'));
+    const copying = faultsOf(met.filter(({ verdict }) => verdict === 'duplicate'));
+    const holding = faultsOf(met.filter(({ verdict }) => verdict !== 'duplicate'));
     const micros = arrival.at - send.at;
-    if (faults === '' && micros < HELD_MICROS_MIN) return false;
-    this.#held.set(send, `held for ${roughly(micros)}${faults === '' ? '' : ` by ${faults}`}`);
-    return true;
+    const notes = copying === '' ? [] : [`duplicated by ${copying}`];
+    if (holding !== '') notes.push(`held for ${roughly(micros)} by ${holding}`);
+    else if (copying === '' && micros >= HELD_MICROS_MIN) notes.push(`held for ${roughly(micros)}`);
+    if (notes.length > 0) this.#held.set(send, notes);
+    return notes.length > 0;
   }
 
   /** What faults have done after the first of these events, and before the second. */

@@ -34,6 +34,8 @@ export interface Interference {
   readonly node: NodeId;
   readonly to?: NodeId | undefined;
   readonly operation?: string | undefined;
+  /** The number of a datagram. Absent for a part of a stream, which also holds up the parts behind it. */
+  readonly datagram?: number | undefined;
 }
 
 /** A program ends a TCP connection that its peer has not ended. */

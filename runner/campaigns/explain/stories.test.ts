@@ -469,6 +469,30 @@ test('a message that was held long ago is shown with the crash that it causes', 
   expect(story).toMatch(/early sends receiver the datagram .*fatal.*\n - held for 9 s/);
 });
 
+test('a copy of a message is called a copy, and its handler is not said to give no response', async () => {
+  const params = {
+    startMicros: 0,
+    durationMicros: 10_000_000,
+    rate: { numerator: 1, denominator: 1 },
+    among: ['store', 'shop'],
+    copies: 1,
+    spreadMicros: 500_000,
+  };
+  const { story } = await report(
+    async (sim) => {
+      let handled = 0;
+      sim.host('store', (host) => host.handle(() => sim.assert(++handled < 2, 'it is handled twice')));
+      await sim.host('shop', (host) => host.request('store', 'order')).finished;
+      await sim.sleep(1_000);
+    },
+    [],
+    Infinity,
+    [{ id: 'network/duplicate', label: 'copies', params }],
+  );
+  expect(story).toContain('duplicated by network/duplicate');
+  expect(story).not.toMatch(/held for|no response/);
+});
+
 test('a request that is refused does not count as the same request to another host', async () => {
   const server = programs({ 'server.js': `require('http').createServer((_, response) => response.end('fine')).listen(80);` })('server.js');
   const { story } = await report(async (sim) => {

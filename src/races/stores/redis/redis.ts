@@ -167,7 +167,7 @@ export const redisKind: StoreKind = {
   remedies: {
     'lost update': 'Let Redis compute the new value (INCRBY, HINCRBY, RPUSH), or read and write in one Lua script.',
     'check then insert': 'Write with SET NX, HSETNX or SADD and check the reply, or check and write in one Lua script.',
-    'check then update': 'Change the value first (DECRBY, GETDEL) and check the reply, or check and write in one Lua script.',
+    'check then update': 'Change the value first (DECRBY, GETDEL, SET NX) and check the reply, or check and write in one Lua script.',
     'write skew': 'Check and write in one Lua script.',
     race: 'Run the commands of the first request in one MULTI or one Lua script.',
     'inconsistent read': 'Read everything with one command, in one MULTI or in one Lua script.',
