@@ -57,6 +57,8 @@ class StepsArePromptChecker implements Checker {
   readonly #pausing = new Set<string>();
   /** When a call last went from one node to another, by both names. */
   readonly #metAt = new Map<string, Micros>();
+  /** The forwards to a process that had not heard from their sender. */
+  readonly #ofStrangers = new Set<TraceEvent>();
 
   constructor(
     private readonly truth: Truth,
@@ -86,6 +88,7 @@ class StepsArePromptChecker implements Checker {
         begin('the delivery', on(body.request, body.to));
         return end('the first attempt', body.request);
       case 'forward':
+        if (!this.#haveMet(event.node, body.to)) this.#ofStrangers.add(event);
         return begin('the delivery', on(body.request, body.to));
       case 'request.refuse':
         return end('the delivery', on(body.request));
@@ -95,11 +98,12 @@ class StepsArePromptChecker implements Checker {
         begin('the start of the next call', on(body.actor));
         return end('the delivery', on(body.request));
       }
-      case 'forward.fail':
+      case 'forward.fail': {
         begin('the start of the next call', on(body.actor));
-        // A node announces its stop only to the processes that it has heard from. Those send it no call afterwards.
-        if (!this.truth.serves(body.to) && !this.#haveMet(event.node, body.to)) begin('the delivery', on(body.request, body.to));
-        return end('the delivery', on(body.request, body.to));
+        const delivery = on(body.request, body.to);
+        if (this.#missedStop(event.node, body.to, this.#begun.get(`the delivery of ${delivery}`))) begin('the delivery', delivery);
+        return end('the delivery', delivery);
+      }
       case 'operation.interrupt':
         return void this.#pausing.add(on(body.actor));
       case 'operation.resume':
@@ -168,6 +172,13 @@ class StepsArePromptChecker implements Checker {
   #giveUp(delivery: string, event: TraceEvent): undefined {
     const begun = this.#begun.get(delivery);
     if (begun !== undefined && event.at - begun.at <= this.#boundOf('the delivery')) this.#begun.delete(delivery);
+  }
+
+  /** A node announces its stop only to the processes that it has heard from. Those send it no call afterwards. */
+  #missedStop(sender: NodeId, receiver: NodeId, sent: TraceEvent | undefined): boolean {
+    if (!this.truth.serves(receiver) && !this.#haveMet(sender, receiver)) return true;
+    // The receiver may have started again since.
+    return sent !== undefined && this.#ofStrangers.has(sent) && this.truth.absentMicros(receiver) > sent.at;
   }
 
   #haveMet(...nodes: readonly [NodeId, NodeId]): boolean {
