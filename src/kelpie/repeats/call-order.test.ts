@@ -34,6 +34,11 @@ test('a repeat does not wait for a read or a timer that it has left out', async 
   expect(await soon(repeating([read([]), effect([0], [[5, 1]]), effect([1])], 1).end(1))).toBe('in time');
 });
 
+test('a repeat does not wait for a read that only another repeat has made', async () => {
+  const entries = [effect([]), { ...read([]), isExtra: true }, effect([0])];
+  expect(await soon(repeating(entries, 0).end(0))).toBe('in time');
+});
+
 test('a first run notes the timers that fire between the outcomes, except those of background work', async () => {
   const order = repeating([]);
   order.begin(0);
