@@ -1,6 +1,6 @@
 /** The calls that the driver of steps makes to agents and sandboxes, with their request ids and retries. */
 import type { Micros } from '../../core/ports.js';
-import { KelpieError } from '../values/errors.js';
+import { DamagedSnapshotError, KelpieError } from '../values/errors.js';
 import { type ActorRef, requestId } from '../values/ids.js';
 import type { Json } from '../values/json.js';
 import type { NodeAccess } from '../node-service.js';
@@ -56,6 +56,7 @@ export class DriverCalls {
         place: false,
       });
       if (answer.ok) return answer.result;
+      if (answer.error.ofSnapshot) throw new DamagedSnapshotError(answer.error.message);
       const error = KelpieError.fromData(answer.error);
       const late = clock.monotonicMicros() >= Math.min(until ?? keptUntil, keptUntil);
       if (!error.retriable || tries >= CALL_TRIES_MAX || late || this.#isStopped()) throw error;

@@ -1,6 +1,6 @@
 /** Carries out one step of an agent: a request to its model, a tool call, a pause, or a message to another agent. */
 import type { Micros } from '../../core/ports.js';
-import { KelpieError } from '../values/errors.js';
+import { DamagedSnapshotError, KelpieError } from '../values/errors.js';
 import type { ActorRef } from '../values/ids.js';
 import type { Json } from '../values/json.js';
 import { type CommandOutcome, outcomeText, sandboxRef } from '../sandboxes/commands.js';
@@ -110,9 +110,7 @@ export class StepPerformer {
       const answer = await this.#calls.actor(access, sandbox, 'run', command, { request: keyOf(agent, step) });
       return { kind: 'result', content: outcomeText(answer as CommandOutcome) };
     } catch (error) {
-      if (!(error instanceof KelpieError) || error.retriable) throw error;
-      // Every later attempt at this step would get the same refusal.
-      return { kind: 'result', content: `error: ${error.code}: ${error.message}` };
+      return refusalOf(error);
     }
   }
 
@@ -137,9 +135,7 @@ export class StepPerformer {
         await this.#drain.pause(access, pause);
       }
     } catch (error) {
-      // The model gets to see a refusal. A retriable failure fails the step, which is tried again.
-      if (!(error instanceof KelpieError) || error.retriable) throw error;
-      return { kind: 'result', content: `error: ${error.code}: ${error.message}` };
+      return refusalOf(error);
     }
     if (this.#drain.hasBegun()) throw stopping();
     access.runtime.emitter.emit({ type: 'ask.timeout', actor: agentRef(agent).key, key: keyOf(agent, step) });
@@ -157,6 +153,13 @@ export class StepPerformer {
       throw error;
     }
   }
+}
+
+/** The model gets to see a refusal. An error that may pass is thrown again, so that the step is retried. An operator may restore a damaged record. */
+function refusalOf(error: unknown): Outcome {
+  if (!(error instanceof KelpieError) || error.retriable) throw error;
+  if (error.code === 'corrupted' && !(error instanceof DamagedSnapshotError)) throw error;
+  return { kind: 'result', content: `error: ${error.code}: ${error.message}` };
 }
 
 function lackingServices({ runtime, dispatcher }: NodeAccess, sandbox: ActorRef): readonly string[] {

@@ -120,6 +120,26 @@ describe('an agent', () => {
     expect(result.kind === 'ok' && result.result.answer).toMatch(/error: corrupted: the snapshot of sandboxes:a\./);
   });
 
+  test('waits for the repair of another damaged record that its sandbox needs', async () => {
+    const { result } = await cluster(
+      async ({ agents, client, platform, eventLog, sleep }) => {
+        await agents.create('a', { name: 'A', tools });
+        await agents.sendMessage('a', 'use note {}');
+        const sandbox = parseActorKey(eventLog.map(({ body }) => body).find((body) => body.type === 'sandbox.run')?.actor);
+        await client.invoke(sandbox, 'suspend', null);
+        const key = new ActorKeys(sandbox.key).kvKey('files/0000');
+        const whole = await transact(platform.database, (transaction) => transaction.get(key));
+        await transact(platform.database, async (transaction) => transaction.set(key, whole.slice(1)));
+        const answer = agents.sendMessage('a', 'use note {}');
+        await sleep(5 * SECOND);
+        await transact(platform.database, async (transaction) => transaction.set(key, whole));
+        return answer;
+      },
+      { suspendedBytesMax: 0 },
+    );
+    expect(result.kind === 'ok' && result.result.answer).toBe('The last of 1 results: {}{}');
+  });
+
   test('offers its model no program on a node without sandboxes', async () => {
     const { result } = await cluster(async ({ agents }) => {
       await agents.create('a', { name: 'A', tools });

@@ -4,7 +4,7 @@
  */
 import { sha256 as sha256Of } from '@noble/hashes/sha2.js';
 import type { Bytes, NodeId, SandboxHost } from '../../core/ports.js';
-import { KelpieError, type KelpieErrorCode } from '../values/errors.js';
+import { DamagedSnapshotError, KelpieError, type KelpieErrorCode } from '../values/errors.js';
 import type { Json } from '../values/json.js';
 
 /** They are stored in hexadecimal, and one transaction writes all of them. */
@@ -79,8 +79,7 @@ const HEADER: { readonly [Field in Exclude<keyof SnapshotHeader, 'node'>]: 'stri
   sha256: 'string',
 };
 
-export const damaged = (actor: string, why: string): KelpieError =>
-  new KelpieError('corrupted', `the snapshot of ${actor} is damaged: ${why}`);
+export const damaged = (actor: string, why: string): KelpieError => new DamagedSnapshotError(`the snapshot of ${actor} is damaged: ${why}`);
 
 /** Decodes the header of a snapshot that the target can run. Errors: `corrupted`, and the code of the target. */
 export function acceptHeader(actor: string, value: unknown, target: SnapshotTarget): SnapshotHeader {

@@ -63,6 +63,8 @@ export interface KelpieErrorData {
   readonly outdated?: true;
   /** A journal gives this error, or its cause, to every repeat of the request. */
   readonly stored?: true;
+  /** For `corrupted`: only the files of a sandbox are damaged, so its agent can go on without them. */
+  readonly ofSnapshot?: true;
 }
 
 const STORED = new WeakSet<object>();
@@ -163,6 +165,16 @@ export class OutdatedCodeError extends KelpieError {
 
   override toData(): KelpieErrorData {
     return { ...super.toData(), outdated: true };
+  }
+}
+
+export class DamagedSnapshotError extends KelpieError {
+  constructor(message: string) {
+    super('corrupted', message);
+  }
+
+  override toData(): KelpieErrorData {
+    return { ...super.toData(), ofSnapshot: true };
   }
 }
 
