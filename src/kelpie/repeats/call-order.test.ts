@@ -39,6 +39,22 @@ test('a repeat does not wait for a read that only another repeat has made', asyn
   expect(await soon(repeating(entries, 0).end(0))).toBe('in time');
 });
 
+test('a repeat keeps the order of its outcomes after a timer that only it has set', { tags: 'slow' }, async () => {
+  const entries = [read([]), effect([]), effect([1, 0])];
+  const order = repeating(entries);
+  await new Promise((resolve) => order.setTimer(timer(1, resolve))());
+  const seen = [];
+  for (const number of [0, 1]) order.repeat(number, entries[number]);
+  await Promise.all([0, 1].map((number) => order.end(number).then(() => seen.push(number))));
+  expect(seen).toEqual([1, 0]);
+});
+
+test('a repeat skips a read that it has left out before it fires a timer that had not fired', { tags: 'slow' }, async () => {
+  const order = repeating([effect([]), read([]), effect([0])], 0);
+  const timeout = new Promise((resolve) => order.setTimer(timer(1, () => resolve('timeout')))());
+  expect(await Promise.race([timeout, order.end(0).then(() => 'outcome')])).toBe('outcome');
+});
+
 test('a first run notes the timers that fire between the outcomes, except those of background work', async () => {
   const order = repeating([]);
   order.begin(0);
