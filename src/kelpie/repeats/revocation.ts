@@ -31,10 +31,15 @@ export const revokedOutcome = (request: RequestId): string => `kelpie has revoke
  * if it has had one. Errors: any retriable `KelpieError`.
  */
 export async function dismissed(entry: JournalEntry, call: OutgoingCall, send: Send): Promise<JournalEntry | undefined> {
-  const revoking = { ...renamed(call, entry), mayRepeat: true, revokes: true as const };
+  let hasRemains = false;
+  const revoking = { ...renamed(call, entry), mayRepeat: true, revokes: true as const, noteRemains: (): void => void (hasRemains = true) };
   const response = await send(revoking).catch((thrown: unknown) => {
     const error = KelpieError.from(thrown);
-    return error.retriable ? Promise.reject(error) : undefined;
+    if (error.retriable) throw error;
+    if (hasRemains || error.code === 'idempotency-mismatch') return undefined;
+    // An actor that cannot be activated says nothing about the call.
+    const message = `${call.target.key} cannot say whether its earlier call ${revoking.request} has had an effect: ${error.message}`;
+    throw new KelpieError('actor-deactivated', message, { cause: error });
   });
   const hasNoEffect = response?.isRead === true || response?.result === revokedOutcome(revoking.request);
   return hasNoEffect ? withNextId({ ...entry, mayHaveEffect: false }) : undefined;
