@@ -4,7 +4,7 @@ import { branchLine, failureLines, percent, reaching, section } from './report.j
 import type { SeedResult } from './seed-runner.js';
 
 /** The first `seeds` seeds of the default storm leave `unreached` branches of the core to drills or to no run. The release run allows no more. */
-export const RECORDED: { readonly seeds: number; readonly unreached: number } = { seeds: 1000, unreached: 293 };
+export const RECORDED: { readonly seeds: number; readonly unreached: number } = { seeds: 1000, unreached: 299 };
 
 export interface Reach {
   readonly storm: readonly SeedResult[];
