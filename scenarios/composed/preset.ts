@@ -13,6 +13,7 @@ export type Step = Pick<Operation, 'kind' | 'atMicros'>;
 
 export interface Preset
   extends Pick<Scenario, 'id' | 'summary' | 'offers' | 'knobs' | 'faultFactor' | 'network'>,
+    Partial<Pick<Scenario, 'invariants'>>,
     Required<Pick<Scenario, 'sometimes' | 'chaosMicros'>> {
   /** Each seed picks one value of each of these two lists. */
   readonly nodes: readonly number[];

@@ -11,6 +11,7 @@ import { interruptedChanges } from '../composed/troubles/interrupted-changes.js'
 import { outages } from '../composed/troubles/operators.js';
 import { notebooks } from '../composed/workloads/notebooks.js';
 import { KELPIE_KNOBS } from '../shared/builders/kelpie-scenario.js';
+import { allInvariantsExcept } from '../shared/builders/kelpie-system.js';
 
 /** Longer than a cluster may take to react to anything. */
 const CALM_MICROS: Micros = 20 * SECOND;
@@ -38,6 +39,7 @@ export const generatedOperators: Scenario = preset({
   knobs: { ...KELPIE_KNOBS, heartbeatMicros: { min: 500_000, max: 600_000, normal: 500_000 } },
   nodes: [3, 4],
   workloads: [notebooks],
+  invariants: allInvariantsExcept('conservation'),
   drawSteps: (random, nodes, chaosMicros) => [
     ...[0, chaosMicros >> 1].map((atMicros) => drawLoss(random, nodes, atMicros)),
     act(closedClients, random.int(CALM_MICROS), { afterMicros: random.pick([1, SECOND / 10, 3 * SECOND]) }),

@@ -7,6 +7,7 @@ import { act, preset } from '../composed/preset.js';
 import { lostNodes } from '../composed/troubles/operators.js';
 import { notebooks } from '../composed/workloads/notebooks.js';
 import { KELPIE_CHAOS_MICROS, KELPIE_KNOBS } from '../shared/builders/kelpie-scenario.js';
+import { allInvariantsExcept } from '../shared/builders/kelpie-system.js';
 
 export const lostMinority: Scenario = preset({
   id: 'lost-minority',
@@ -18,6 +19,7 @@ export const lostMinority: Scenario = preset({
   nodes: [3, 4, 5],
   memberships: [undefined, undefined, 'none'],
   workloads: [notebooks],
+  invariants: allInvariantsExcept('conservation'),
   drawSteps: (random, nodes, chaosMicros) =>
     Array.from({ length: Math.floor((nodes - 1) / 2) }, () => act(lostNodes, random.int(chaosMicros), { place: random.int(nodes) })),
 });

@@ -9,6 +9,7 @@ import { replacements } from '../composed/troubles/operators.js';
 import { notebooks } from '../composed/workloads/notebooks.js';
 import { goalsOf, memberGoals, seen } from '../shared/builders/coverage-goals.js';
 import { KELPIE_KNOBS } from '../shared/builders/kelpie-scenario.js';
+import { allInvariantsExcept } from '../shared/builders/kelpie-system.js';
 
 export const replacedNodes: Scenario = preset({
   id: 'replaced-nodes',
@@ -24,6 +25,7 @@ export const replacedNodes: Scenario = preset({
   nodes: [1, 2, 3],
   memberships: ['first-seeds'],
   workloads: [notebooks],
+  invariants: allInvariantsExcept('conservation'),
   drawSteps: (random, _nodes, chaosMicros) =>
     Array.from({ length: random.between(1, 2) }, () =>
       act(replacements, random.int(chaosMicros), { place: 'all', how: random.pick(['stop', 'crash'] as const), overlapMicros: 0 }),

@@ -14,6 +14,7 @@ type NoteOperation = OperationSlot & Note & { readonly books?: readonly string[]
 const IDS = numbered('b', 3);
 const BOOKS = [...IDS.map((id) => `notebook:${id}`), 'diary:d1'];
 const CROWDS = [4, 4, 4, 4, 4, 4, 4, 12, 12, 12, 12, 12, 40, 40, 40, 260] as const;
+const WHOLE_CROWD_MAX = 12;
 
 function drawNote(random: Random, slot: OperationSlot, { nodes, actorsMax }: Sizes): NotebookOperation {
   const book = pickHot(random, BOOKS.slice(0, actorsMax));
@@ -33,6 +34,10 @@ function drawNote(random: Random, slot: OperationSlot, { nodes, actorsMax }: Siz
     { ...slot, kind: 'migrate', book, to: random.pick(numbered('n', nodes)) },
   ]);
 }
+
+/** Of a large crowd, only the first and the last are read back, which are in different batches. `durable-on-success` is then undecided. */
+const sampleOf = (books: readonly string[]): readonly string[] =>
+  books.length <= WHOLE_CROWD_MAX ? books : [...books.slice(0, 1), ...books.slice(-1)];
 
 const asNote = (operation: NotebookOperation): NoteOperation => ({ ...operation, kind: 'note', what: operation.kind });
 const clientOf = (user: User): NotebookClient => new NotebookClient(user, user.stage.knobs['callDepth']);
@@ -55,8 +60,7 @@ export const notebooks: WorkloadPart<NoteOperation> = {
     ),
   async readBack(user, all) {
     const client = clientOf(user);
-    // The first and the last are in different batches.
-    const ofCrowds = all.flatMap(({ books = [] }) => [...books.slice(0, 1), ...books.slice(-1)]);
+    const ofCrowds = all.flatMap(({ books = [] }) => sampleOf(books));
     await client.probe(BOOKS[0]);
     await Promise.all([...BOOKS, ...ofCrowds].map((book) => client.readUntilAnswered(book)));
   },
