@@ -216,12 +216,13 @@ describe('faults', () => {
   test('keep their draws when one is left out, when one is added, and when the order of the catalogue changes', () => {
     const everything: DrawableScenario = { ...scenario, offers: CAPABILITIES };
     const wide = (seed: number, fromFaults: readonly Fault[]) => draw(seed, everything, { faults: fromFaults });
+    // A companion goes with the fault that brings it, which its label names.
+    const without = (one: Case, id: string): Case => ({ ...one, faults: one.faults.filter(({ label }) => !label.split('#').includes(id)) });
     for (const seed of seeds(scaled(2 * registry.length))) {
       const whole = wide(seed, registry);
       expect(wide(seed, [...registry].reverse())).toEqual(whole);
       // In the full suite, each fault is the one left out in two of the seeds.
-      const left = registry[seed % registry.length]?.id;
-      const without = (one: Case, id: string | undefined): Case => ({ ...one, faults: one.faults.filter((fault) => fault.id !== id) });
+      const left = registry[seed % registry.length].id;
       expect(
         wide(
           seed,
