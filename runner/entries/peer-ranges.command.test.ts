@@ -8,6 +8,7 @@ import { npm, UserProject } from '../fixtures/user-project.js';
 
 const { dependencies, optionalDependencies, peerDependencies, devDependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
 const PGLITE = '@electric-sql/pglite';
+const PGVECTOR = `${PGLITE}-pgvector`;
 const oldest = (name: string): string => [...peerDependencies[name].replace('>=', '').split('.'), 0, 0].slice(0, 3).join('.');
 
 const DEPOSITS = `import { postgres, simulation } from 'kelpie-dst';
@@ -90,7 +91,26 @@ test('it installs from releases that are 14 days old, and the newest of each ran
   expect(hashes()).toEqual(ofLockFile);
 });
 
-test('the only other peer needs a native library, and its range has one release, which its own workflow tests', { tags: 'full' }, () => {
-  expect(Object.keys(peerDependencies)).toEqual([PGLITE, 'foundationdb', 'vitest']);
+test('each peer has a test in this file', () => {
+  expect(Object.keys(peerDependencies)).toEqual([PGLITE, PGVECTOR, 'fauxqs', 'foundationdb', 'vitest']);
+});
+
+test('pgvector needs no range, since its package names the one PGlite that it works with', { tags: 'full' }, () => {
+  expect(npm('.', 'view', PGVECTOR, `peerDependencies[${PGLITE}]`)).toMatch(/^\d+\.\d+\.\d+$/);
+});
+
+test('it installs beside an untested fauxqs, and aws() refuses that release', { tags: 'full' }, () => {
+  const project = new UserProject({
+    'aws.sim.js': `import { aws, simulation } from 'kelpie-dst';
+      export default simulation('aws', (sim) => sim.host('aws', aws()).ready);`,
+  });
+  onTestFinished(() => project.remove());
+  const run = () => project.shell('npx kelpie-dst run --scenario ./aws.sim.js --seed 0 --profile none');
+  expect(run()).toMatchObject({ code: 0 });
+  project.install(['fauxqs@2.4.1']);
+  expect(run()).toEqual({ code: 2, output: expect.stringContaining('aws() does not work with fauxqs 2.4.1: npm install') });
+});
+
+test('foundationdb needs a native library, and its range has one release, which its own workflow tests', { tags: 'full' }, () => {
   expect(npm('.', 'view', 'foundationdb', 'version')).toBe(oldest('foundationdb'));
 });
