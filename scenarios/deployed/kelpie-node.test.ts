@@ -195,12 +195,13 @@ describe('kelpie-node', () => {
     expect(child.errors()).toMatch(/actors\.0: expected .*no-actors\.mjs to export `actors`/);
   });
 
-  test('a failed call that an actor does not await is logged, and only other unhandled rejections end the node', {
+  test('an unhandled error of ctx fails its operation or is logged, and only other unhandled rejections end the node', {
     tags: 'full',
   }, async () => {
     await writeFile(
       join(folder, 'hasty.mjs'),
       `const other = { namespace: 'hasty', id: 'other' };
+      let kept;
       const operations = {
         succeed: () => 1,
         refuse: () => { throw new Error('out of stock'); },
@@ -208,6 +209,8 @@ describe('kelpie-node', () => {
         outliveFailure: (ctx) => [1].forEach(async () => { await ctx.call(other, 'refuse', null); }),
         callItself: (ctx) => void ctx.call(ctx.actor, 'succeed', null),
         async outlast(ctx) { void ctx.call(other, 'refuse', null); await ctx.call(other, 'succeed', null); },
+        keep: (ctx) => void (kept = ctx),
+        useKept: () => void kept.call(other, 'succeed', null),
         reject: () => void Promise.reject(new Error('a mistake')),
       };
       export const actors = [{ namespace: 'hasty', create: () => ({ initialState: () => 0, invoke: (ctx, name) => operations[name](ctx) }) }];`,
@@ -215,16 +218,18 @@ describe('kelpie-node', () => {
     const one = await cluster('hasty', ['n1'], { actors: ['hasty.mjs'] });
     const node = await one.start('n1');
     const client = await connect(one);
-    expect(await client.invoke(actorRef('hasty', 'outlive'), 'outlive', null)).toMatchObject({ kind: 'ok' });
+    const invoke = (operation: string) => client.invoke(actorRef('hasty', operation), operation, null);
+    expect(await invoke('outlive')).toMatchObject({ kind: 'ok' });
     const errors = { outliveFailure: 'out of stock', callItself: 'waits in this chain', outlast: 'out of stock' };
-    for (const [operation, error] of Object.entries(errors)) {
-      expect(await client.invoke(actorRef('hasty', operation), operation, null)).toMatchObject({ kind: 'ok' });
-      const logged = await node.line(operation, (line) => line.includes(`the code of hasty:${operation} did not handle`), 20_000);
-      expect(logged).toContain(error);
-    }
-    // An operation waits for such a call, so one that succeeds is no error.
-    expect(node.lines.filter((line) => line.includes('the code of hasty:outlive did not handle'))).toEqual([]);
-    void client.invoke(actorRef('hasty', 'h'), 'reject', null);
+    for (const [operation, error] of Object.entries(errors))
+      expect(await invoke(operation)).toMatchObject({ kind: 'error', error: { message: expect.stringContaining(error) } });
+
+    // The operation of this ctx has ended, so only the log can tell of the error.
+    for (const operation of ['keep', 'useKept']) expect(await invoke(operation)).toMatchObject({ kind: 'ok' });
+    const logged = await node.line('the late call', (line) => line.includes('the code of hasty:keep did not handle'), 20_000);
+    expect(node.lines.filter((line) => line.includes('did not handle'))).toEqual([logged]);
+
+    void invoke('reject');
     expect(await node.ended).toBe(1);
   });
 
