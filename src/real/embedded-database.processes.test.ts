@@ -3,7 +3,7 @@
 import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { type Child, type Compiled, compile, startNode, startProgram } from '../fixtures/compiled.js';
 import { type Database, transact } from '../core/ports.js';
 import { RealClock } from './clock.js';
@@ -190,17 +190,42 @@ describe('the embedded store with several processes', () => {
     blocked.kill('SIGKILL');
   });
 
-  test('a process ends by itself after its last commit, and by `process.exit` in the middle of one', { tags: 'full' }, async () => {
+  test('a process ends by itself after its last commit', { tags: 'full' }, async () => {
     const idle = start(`void transact(database, async (tx) => tx.set(bytes('idle'), bytes('1'))).then(() => console.log('committed'));`);
     expect([await idle.ended, idle.lines]).toEqual([0, ['committed']]);
+  });
+
+  test.each([
+    ['process.exit(7)', 7],
+    ["throw new Error('uncaught')", 1],
+  ])('%s in the middle of a commit ends the process, and others can commit', async (ending, exitCode) => {
     const hasty = start(`
-      const write = () => transact(database, async (tx) => { for (let i = 0; i < 9_000; i++) tx.set(bytes('hasty/' + i), bytes('1')); });
+      import { once } from 'node:events';
+      const write = () => transact(database, async (tx) => tx.set(bytes('hasty'), bytes('1')));
       await write();
+      console.log('ready');
+      await once(process.stdin, 'data');
       void write();
-      setTimeout(() => process.exit(7), 10);
+      setTimeout(() => { console.log('ending'); ${ending}; }, 200);
     `);
-    expect(await hasty.ended, hasty.errors()).toBe(7);
-    await transact(database, async (tx) => tx.clearRange(bytes('hasty/'), bytes('hasty0')));
+    onTestFinished(() => hasty.kill('SIGKILL'));
+    await hasty.line('its first commit', (line) => line === 'ready', 60_000);
+    // It keeps the second commit from finishing before the end.
+    const holder = start(`
+      const { openStore } = await import('${compiled.url('src/real/embedded/open-store.ts')}');
+      await transact(database, async (tx) => tx.set(bytes('holder'), bytes('1')));
+      openStore(directory, 1 << 30).root.transactionSync(() => {
+        console.log('inside');
+        process.kill(process.pid, 'SIGSTOP');
+      });
+    `);
+    await holder.line('the lock', (line) => line === 'inside', 60_000);
+    hasty.process.stdin.write('go\n');
+    await hasty.line('its end', (line) => line === 'ending', 60_000);
+    await clock.sleep(200_000);
+    holder.kill('SIGKILL');
+    await expect.poll(() => hasty.process.exitCode, { timeout: 20_000 }).toBe(exitCode);
+    await transact(database, async (tx) => tx.set(bytes('after'), bytes('the end')));
   });
 
   // Closing any descriptor of a file drops all POSIX locks of the process on it. The next process would then reset LMDB's lock table.

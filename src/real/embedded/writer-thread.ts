@@ -4,6 +4,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import type { Micros } from '../../core/ports.js';
 import { Committer } from './committer.js';
 import { DiskSpace } from './disk-space.js';
+import { delayingExit, type ExitGuard } from './exit-guard.js';
 import { LockNote } from './lock-holder.js';
 import { openStore } from './open-store.js';
 import { type PackedChanges, unpackChanges } from './packed-changes.js';
@@ -18,8 +19,8 @@ export interface WriterSettings {
 /** The thread sends `open` first, and responds to each batch with its results. */
 export type WriterRequest = { readonly changes: PackedChanges; readonly wallMicros: Micros } | 'close';
 
-const { directory, bytesMax } = workerData as WriterSettings;
-const files = openStore(directory, bytesMax, { isOpenInProcess: true });
+const { directory, bytesMax, guard } = workerData as WriterSettings & { readonly guard: ExitGuard };
+const files = delayingExit(guard, () => openStore(directory, bytesMax, { isOpenInProcess: true }));
 const space = new DiskSpace(directory, join(directory, DATA_FILE), files);
 const note = new LockNote(directory);
 const committer = new Committer(files, bytesMax, space, () => note.write());
@@ -35,5 +36,5 @@ parentPort?.on('message', (request: WriterRequest) => {
   const received = performance.now();
   // The batch may wait long for the lock.
   const wallMicros = (): Micros => request.wallMicros + Math.round(1_000 * (performance.now() - received));
-  parentPort?.postMessage(committer.commit(unpackChanges(request.changes), wallMicros));
+  parentPort?.postMessage(delayingExit(guard, () => committer.commit(unpackChanges(request.changes), wallMicros)));
 });

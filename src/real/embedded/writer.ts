@@ -1,10 +1,12 @@
 /**
  * Commits in a thread of their own. LMDB's write lock is shared by all processes of a store. The thread takes it, commits and releases it
- * without the main thread, so code that blocks one node holds up no other. The main thread in turn never waits for the lock or the disk.
+ * without the main thread, so code that blocks one node holds up no other. The main thread in turn waits for the lock or the disk only when the
+ * process exits.
  */
 import { Worker } from 'node:worker_threads';
 import { databaseErrorCode as code, type Micros } from '../../core/ports.js';
 import { messageOf } from '../../core/values.js';
+import { addExitGuard, removeExitGuard } from './exit-guard.js';
 import { whyStalled } from './lock-holder.js';
 import { packChanges } from './packed-changes.js';
 import type { Change } from './change.js';
@@ -59,8 +61,9 @@ export class Writer {
   }
 
   #start(): Worker {
+    const guard = addExitGuard();
     // Flags of the process, such as `--input-type` or a loader, are not meant for this thread.
-    const thread = new Worker(new URL('./writer-thread.js', import.meta.url), { workerData: this.#settings, execArgv: [] });
+    const thread = new Worker(new URL('./writer-thread.js', import.meta.url), { workerData: { ...this.#settings, guard }, execArgv: [] });
     let reason = 'it has ended';
     let wasOpen = false;
     thread.on('message', (message: readonly CommitResult[] | 'open') => {
@@ -71,6 +74,7 @@ export class Writer {
       reason = messageOf(error);
     });
     thread.on('exit', () => {
+      removeExitGuard(guard);
       // The next batch starts another thread.
       this.#thread = undefined;
       this.#settle?.(this.#failure(reason, wasOpen));
