@@ -58,6 +58,20 @@ function programArgs(program: string, ...args: readonly string[]): readonly stri
   return ['--input-type=module', '-e', prelude + program, '--', ...args];
 }
 
+/** Starts a process that takes the write lock, prints its id, and stops itself. */
+async function stoppedWithLock(): Promise<Child> {
+  const holder = start(`
+    const { openStore } = await import('${compiled.url('src/real/embedded/open-store.ts')}');
+    await transact(database, async (tx) => tx.set(bytes('holder'), bytes('1')));
+    openStore(directory, 1 << 30).root.transactionSync(() => {
+      console.log(process.pid);
+      process.kill(process.pid, 'SIGSTOP');
+    });
+  `);
+  await expect.poll(() => holder.lines.length, { timeout: 60_000 }).toBe(1);
+  return holder;
+}
+
 describe('the embedded store with several processes', () => {
   test('loses no acknowledged write of killed processes, and keeps no partial one', async () => {
     const transfers = `
@@ -211,15 +225,7 @@ describe('the embedded store with several processes', () => {
     onTestFinished(() => hasty.kill('SIGKILL'));
     await hasty.line('its first commit', (line) => line === 'ready', 60_000);
     // It keeps the second commit from finishing before the end.
-    const holder = start(`
-      const { openStore } = await import('${compiled.url('src/real/embedded/open-store.ts')}');
-      await transact(database, async (tx) => tx.set(bytes('holder'), bytes('1')));
-      openStore(directory, 1 << 30).root.transactionSync(() => {
-        console.log('inside');
-        process.kill(process.pid, 'SIGSTOP');
-      });
-    `);
-    await holder.line('the lock', (line) => line === 'inside', 60_000);
+    const holder = await stoppedWithLock();
     hasty.process.stdin.write('go\n');
     await hasty.line('its end', (line) => line === 'ending', 60_000);
     await clock.sleep(200_000);
@@ -335,15 +341,7 @@ describe('the embedded store with several processes', () => {
 });
 
 test('a commit that waits for another process names it', { tags: 'full' }, async () => {
-  const holder = start(`
-    const { openStore } = await import('${compiled.url('src/real/embedded/open-store.ts')}');
-    await transact(database, async (tx) => tx.set(bytes('holder'), bytes('1')));
-    openStore(directory, 1 << 30).root.transactionSync(() => {
-      console.log(process.pid);
-      process.kill(process.pid, 'SIGSTOP');
-    });
-  `);
-  await expect.poll(() => holder.lines.length, { timeout: 60_000 }).toBe(1);
+  const holder = await stoppedWithLock();
   const write = (timeoutMicros: number) => transact(database, async (tx) => tx.set(bytes('other'), bytes('1')), { timeoutMicros });
   await expect(write(4_000_000)).rejects.toThrow(`waiting for process ${holder.lines[0]}, which holds its write lock`);
   holder.kill('SIGCONT');
