@@ -7,6 +7,7 @@ import { moduleFor, replayCommandOf } from '../cases/case-module.js';
 import type { Project } from '../cases/project.js';
 import { errorOf } from '../files/write-whole.js';
 import { terminalReporter } from '../output/printable-reporters.js';
+import { showsProgress } from '../output/progress-lines.js';
 import { type CaseVerdict, expectedOf } from '../runs/case-verdict.js';
 import { runCase } from '../runs/run-case.js';
 import { specStateOf } from '../tla/spec-state.js';
@@ -17,10 +18,11 @@ const PRINT_EVERY_MS = 2_000;
 
 /** Prints a line on stderr now and then. */
 export function progressPrinter(quiet: boolean): (line: () => string) => void {
+  if (!showsProgress() || (quiet && !process.stderr.isTTY)) return () => {};
   let printedMs = performance.now();
   return (line) => {
     const now = performance.now();
-    if (now - printedMs < PRINT_EVERY_MS || (quiet && !process.stderr.isTTY)) return;
+    if (now - printedMs < PRINT_EVERY_MS) return;
     printedMs = now;
     process.stderr.write(`${line()}\n`);
   };
