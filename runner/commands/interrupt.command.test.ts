@@ -26,9 +26,10 @@ async function endedAt(
   args: readonly string[],
   underWay: (stderr: string, stdout: string) => boolean,
   end: (child: ChildProcess) => void,
+  env = process.env,
 ): Promise<Ended> {
   // Shells also start each command in its own process group.
-  const child = spawn(process.execPath, [bin, ...args], { cwd: folder, stdio: ['ignore', 'pipe', 'pipe'], detached: true });
+  const child = spawn(process.execPath, [bin, ...args], { cwd: folder, env, stdio: ['ignore', 'pipe', 'pipe'], detached: true });
   const output = { stdout: '', stderr: '' };
   child.stdout.setEncoding('utf8').on('data', (text: string) => (output.stdout += text));
   child.stderr.setEncoding('utf8').on('data', (text: string) => (output.stderr += text));
@@ -82,7 +83,8 @@ describe.each(WAYS)('%s', (way, end) => {
 
   test('ends a search, which shows its progress', { tags: 'full' }, async () => {
     const args = ['explore', '--depth', '100', '--runs', '1000000'];
-    const { code, stdout } = await endedAt(args, (stderr) => stderr.includes(' runs, '), end);
+    const env = { ...process.env, KELPIE_DST_PROGRESS: '1' };
+    const { code, stdout } = await endedAt(args, (stderr) => stderr.includes(' runs, '), end, env);
     expect(code).toBe(130);
     expect(stdout).toMatch(/not exhausted, no failure found: the search was interrupted \(\d+ of [\d ]+ known routes were run/);
   });

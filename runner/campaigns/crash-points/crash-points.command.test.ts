@@ -92,7 +92,8 @@ test.each([
 });
 
 test('prints what it has tried after Ctrl-C', { tags: 'full' }, async () => {
-  const child = spawn(process.execPath, [bin, ...sweepOf('single'), '--pairs', '100000', '--workers', '1'], { cwd: directory });
+  const env = { ...process.env, KELPIE_DST_PROGRESS: '1' };
+  const child = spawn(process.execPath, [bin, ...sweepOf('single'), '--pairs', '100000', '--workers', '1'], { cwd: directory, env });
   let stdout = '';
   child.stdout.on('data', (chunk) => (stdout += String(chunk)));
   await once(child.stderr, 'data');
